@@ -38,7 +38,9 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
+    <!-- The client and what it depends on go into other people's services, which choose their own Java. -->
+    <client.java.release>17</client.java.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <!-- A fixed time makes archives reproducible byte by byte. -->
@@ -46,49 +48,51 @@
 
     <!-- Libraries. Newest is not always usable: some releases lack the native or codegen artifacts of these platforms,
          so prove every change with a build into an empty local repository (-Dmaven.repo.local=DIR). -->
-    <grpc.version>1.83.1</grpc.version>
-    <protobuf.version>4.36.1</protobuf.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- Protobuf refuses stubs that are newer than its runtime, and an application may choose that runtime. -->
+    <protoc.version>4.36.1</protoc.version>
+    <netty.version>4.2.22.Final</netty.version>
     <!-- RocksManifest, ManifestChange, TableFile, TableBlocks and their helpers in storage parse RocksDB's internal formats.
          So a new version needs the whole damage sweep (docs/damage-sweep.md). -->
     <rocksdb.version>11.8.1</rocksdb.version>
-    <zstd.version>1.5.7-25</zstd.version>
-    <hash4j.version>0.25.0</hash4j.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <hash4j.version>0.32.0</hash4j.version>
     <!-- This fork is maintained; org.lz4 is not, and has known holes. -->
-    <lz4.version>1.13.0</lz4.version>
+    <lz4.version>1.17.1</lz4.version>
     <!-- The Kafka port serves every stable version that this release knows, and uses classes that are not its public API. -->
     <kafka.version>4.4.0</kafka.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <aws.version>2.59.7</aws.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <aws.version>2.61.10</aws.version>
     <re2j.version>1.8</re2j.version>
-    <nimbus.version>10.10</nimbus.version>
-    <opentelemetry.version>1.66.0</opentelemetry.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <nimbus.version>10.11.2</nimbus.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <guava.version>33.8.0-jre</guava.version>
     <slf4j.version>2.0.20</slf4j.version>
     <log4j.version>2.26.1</log4j.version>
-    <smallrye-config.version>3.17.2</smallrye-config.version>
-    <snakeyaml.version>2.6</snakeyaml.version>
+    <smallrye-config.version>4.3.1</smallrye-config.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <jspecify.version>1.0.1</jspecify.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
-    <!-- The one that this gRPC brings. -->
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <avro.version>1.12.2</avro.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
+    <!-- Version 3 needs Jackson 3, and Avro needs Jackson 2. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <progressbar.version>0.10.2</progressbar.version>
-    <fastcsv.version>4.3.1</fastcsv.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <jmh.version>1.37</jmh.version>
 
-    <!-- Tools. Error Prone 2.42.0 and google-java-format 1.28.0 are the last that run on JDK 17. -->
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <googlejavaformat.version>1.28.0</googlejavaformat.version>
+    <!-- Tools. -->
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
 
     <!-- Set by JaCoCo when it takes part; empty otherwise. -->
     <argLine/>
@@ -97,7 +101,7 @@
     <test.heap>1g</test.heap>
     <!-- Huge pages spare page faults; only Linux knows the option.
          The last one: calls that tests wait for have threads of their own, also on machines with more processors. -->
-    <test.jvm.options>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xshare:auto -Xms${test.heap} -Xmx${test.heap} -XX:NewRatio=1 -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=1</test.jvm.options>
+    <test.jvm.options>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Xshare:auto -Xms${test.heap} -Xmx${test.heap} -XX:NewRatio=1 --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=1</test.jvm.options>
     <!-- Classes run beside each other, the methods of one class one after the other. Tests that observe the whole JVM
          are marked @Isolated and run alone. The longest are marked @Order(1) and begin first, so that none is left
          alone at the end. The timeout ends a test that hangs; a slow machine must not reach it. -->
@@ -166,7 +170,6 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- grpc-services wants the -jre flavour and grpc-core the -android one: one of them for all. -->
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
@@ -177,6 +180,7 @@
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
       </dependency>
+      <!-- grpc-services wants the -jre flavour and grpc-core the -android one: one of them for all. -->
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
@@ -271,12 +275,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
-        <exclusions>
-          <exclusion>
-            <groupId>com.google.errorprone</groupId>
-            <artifactId>error_prone_annotations</artifactId>
-          </exclusion>
-        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -305,7 +308,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
 
@@ -403,14 +406,14 @@
   <build>
     <pluginManagement>
       <plugins>
-        <!-- Default plugins too: the ones that Maven 3.8 brings along are too old for Java 17. -->
+        <!-- Default plugins too, so that a build does not change with Maven's version. -->
         <plugin>
           <artifactId>maven-clean-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
@@ -427,7 +430,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${test.jvm.options}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -444,11 +447,11 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-shade-plugin</artifactId>
@@ -457,7 +460,7 @@
         <!-- For modules that other programs use. Only where something is installed: a build for tests needs neither. -->
         <plugin>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
@@ -488,15 +491,15 @@
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-assembly-plugin</artifactId>
@@ -504,7 +507,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
           <configuration>
             <!-- For build-classpath, which ./almadia and the benchmarks use. Its default includes the test libraries. -->
             <includeScope>runtime</includeScope>
@@ -512,36 +515,36 @@
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
-          <version>0.8.15</version>
+          <version>0.8.16</version>
         </plugin>
         <plugin>
           <groupId>io.github.git-commit-id</groupId>
           <artifactId>git-commit-id-maven-plugin</artifactId>
-          <version>9.2.0</version>
+          <version>10.1.1</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.2</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <!-- Outside of target, so that after "clean" only files are checked that have changed. -->
             <upToDateChecking>
@@ -575,10 +578,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireUpperBoundDeps/>
                 <banDuplicatePomDependencyVersions/>

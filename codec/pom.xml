@@ -13,6 +13,10 @@
   <name>Almadia codec</name>
   <description>Encodings of records, strict and within bounds: gzip, LZ4, Zstandard and JSON lines.</description>
 
+  <properties>
+    <maven.compiler.release>${client.java.release}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.almadia</groupId>

@@ -6,13 +6,13 @@
 #
 # and without a Docker daemon: deploy/build-image (see README.md).
 #
-# BASE: any Debian or Ubuntu. One that has Java 17 or newer and tini already is taken as it is, so that the build needs no network.
-ARG BASE=docker.io/library/debian:bookworm-slim
+# BASE: a Debian or Ubuntu with a package of Java 25. One that has Java 25 or newer and tini already is taken as it is, so that the build needs no network.
+ARG BASE=docker.io/library/debian:trixie-slim
 FROM ${BASE}
 
 RUN if ! { command -v java && command -v tini; } >/dev/null; then \
       apt-get update \
-      && apt-get install -y --no-install-recommends openjdk-17-jre-headless ca-certificates tini \
+      && apt-get install -y --no-install-recommends openjdk-25-jre-headless ca-certificates tini \
       && rm -rf /var/lib/apt/lists/*; \
     fi
 
@@ -26,9 +26,8 @@ ADD target/almadia-*.tar.gz /opt/
 # The first call also makes the class-data archive, while lib/ may still be written to.
 RUN ln -s /opt/almadia-* /opt/almadia \
     && ln -s /opt/almadia/bin/almadia /usr/local/bin/almadia \
-    && almadia --version
-# A base with Java 25 or newer also gets the AOT cache.
-RUN if java -version 2>&1 | grep -qE 'version "(2[5-9]|[3-9][0-9])'; then /opt/almadia/bin/almadia-train; fi
+    && almadia --version \
+    && /opt/almadia/bin/almadia-train
 
 # Spares RocksDB a child process that asks which C library this is.
 ENV ROCKSDB_MUSL_LIBC=false

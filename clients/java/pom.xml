@@ -15,6 +15,7 @@
   <description>Java client: producer, consumer and admin on the public API.</description>
 
   <properties>
+    <maven.compiler.release>${client.java.release}</maven.compiler.release>
     <test.classes.at.once>4</test.classes.at.once>
   </properties>
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The web console in a real Chromium. This file starts the brokers; the scripts in browser/ drive the page.
 
-Needs Node 18 or newer, npm, and `chromium-headless-shell` or `chromium` on the PATH (or CHROMIUM=/path/to/it).
+Needs Node 26 or newer, npm, and `chromium-headless-shell` or `chromium` on the PATH (or CHROMIUM=/path/to/it).
 """
 
 import argparse

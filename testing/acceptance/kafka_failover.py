@@ -66,7 +66,7 @@ def survive_kill(cluster: KafkaCluster, command: list[object], has_transactions:
 
 def kafkajs(cluster: KafkaCluster, _: argparse.Namespace) -> str:
     install_js_tools("kafkajs")
-    return survive_kill(cluster, [tool("node", "Node 18 or newer"), SOURCES / "kafkajs.js"])
+    return survive_kill(cluster, [tool("node", "Node 26 or newer"), SOURCES / "kafkajs.js"])
 
 
 def platformatic(cluster: KafkaCluster, _: argparse.Namespace) -> str:

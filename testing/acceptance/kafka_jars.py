@@ -11,7 +11,7 @@ from languages import run, tool
 
 VERSION = "4.4.0"
 CACHE = TOP / "target/kafka-suites"
-GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath"
+GOAL = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
 # Kafka's jars bring no logger. This one writes to standard error.
 LOGGER = "org.slf4j:slf4j-simple:1.7.36"
 JVM = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m", "-XX:+UseSerialGC",

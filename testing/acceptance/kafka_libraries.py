@@ -66,7 +66,7 @@ def lose_member(cluster: KafkaCluster, name: str, program: list[object], count: 
 def libraries(cluster: KafkaCluster, args: argparse.Namespace) -> str:
     install_js_tools("kafkajs")
     programs: dict[str, list[object]] = {
-        "kafkajs": [tool("node", "Node 18 or newer"), PROGRAMS / "with-kafkajs.js"],
+        "kafkajs": [tool("node", "Node 26 or newer"), PROGRAMS / "with-kafkajs.js"],
         "kafka-python": [find_python("kafka.consumer", "python3-kafka"), "-u", PROGRAMS / "with_kafka_python.py"],
         "confluent-kafka": [confluent_python(), "-u", PROGRAMS / "with_confluent_kafka.py"],
     }

@@ -51,7 +51,7 @@ def find_python(modules="grpc, google.protobuf", packages="python3-grpcio python
 
 def node_environment():
     """An environment in which Node finds the libraries of the examples."""
-    tool("node", "Node 18 or newer")
+    tool("node", "Node 26 or newer")
     run(TOP / "clients/build")
     return {**os.environ, "NODE_PATH": str(TOP / "examples/node/node_modules")}
 
@@ -64,5 +64,5 @@ def install_js_tools(library):
 
 def class_path():
     """What the command was built with, Micrometer included. ALMADIA_CLASS_PATH names that of another build."""
-    tool("java", "a JDK 17 or newer")
+    tool("java", "a JDK 25 or newer")
     return os.environ.get("ALMADIA_CLASS_PATH") or f"{TOP / 'cli/target/classes'}:{(TOP / 'cli/target/class-path').read_text().strip()}"

@@ -87,7 +87,7 @@ def plant(name, work, class_path):
         path.write_text(text)
         paths.append(path)
     classes = work / "classes"
-    compiler = ["javac", "-nowarn", "-proc:none", "--release", "17", "-d", classes, "-cp", class_path]
+    compiler = ["javac", "-nowarn", "-proc:none", "--release", "25", "-d", classes, "-cp", class_path]
     subprocess.run([*compiler, *paths], check=True)
     return classes
 

@@ -56,7 +56,7 @@ def install_packages() -> tuple[pathlib.Path, pathlib.Path]:
 
 def install(directory: pathlib.Path) -> list[Client]:
     packages, python = install_packages()
-    node = [tool("node", "Node 20 or newer"), PROGRAMS / "with-node.js", packages]
+    node = [tool("node", "Node 26 or newer"), PROGRAMS / "with-node.js", packages]
     libraries = os.pathsep.join([jars(LOGGER, artifact("kafka-clients")), jars(FLINK, transitive=False)])
     class_path = compiled(directory, libraries, "schema-programs/WithJava.java")
     return [Client("node", [*node, "confluent"]),

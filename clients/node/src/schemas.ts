@@ -90,7 +90,7 @@ export async function decodeAll(connection: Connection, records: ReadRecord[], o
   for (const topic of new Set(all.map((each) => each.topic))) {
     const own = all.filter((each) => each.topic === topic);
     const sizes = own.map((each) => sizeOf(each.message));
-    for (let done = 0; done < own.length; ) {
+    for (let done = 0; done < own.length;) {
       const part = own.slice(done, endOfPart(sizes, done)).map((each) => each.message);
       for (const decoded of await decodePart(connection, { ...options, topic, records: part })) results[own[done++].at] = decoded;
     }

@@ -202,7 +202,7 @@ export class Transaction {
     if (accepted.some((record) => record[TRANSACTION]?.mayBeUnfinished))
       throw refusal('The worker has cancelled the handler, so its job cannot be accepted', 'LEASE_LOST', {}, 'ABORTED');
     const receipts: Buffer[] = [];
-    for (let rest = accepted; rest.length > 0; ) {
+    for (let rest = accepted; rest.length > 0;) {
       const [{ group, topic }] = rest;
       const isOfQueue = (record: Tracked) => record.group === group && record.topic === topic;
       const accepts = rest.filter(isOfQueue).map((record) => settlement(record, 'ACCEPT'));

@@ -134,7 +134,7 @@ test('a consumer outlasts an outage that is longer than the timeout', async (con
   await fill(client, 'lasting', ['after']);
   isDown = false;
   // After the resume window, the uncommitted record comes again.
-  for (let batch = await next; String(batch.value[0].value) !== 'after'; ) batch = await batches.next();
+  for (let batch = await next; String(batch.value[0].value) !== 'after';) batch = await batches.next();
   assert.match(cutOff.warnings.join('\n'), /^.*is reconnecting.*\n.*is connected again.*$/);
 });
 

@@ -60,7 +60,7 @@ test('an isolated job runs alone', async (context) => {
   events.emit('a');
   assert.equal(await settle(), 'ACCEPT a');
   // A slow machine may ask again before the accept is answered.
-  for (let isBusy = true; isBusy; ) {
+  for (let isBusy = true; isBusy;) {
     const [{ request }, reply] = await fake.next('receive');
     isBusy = request.busy;
     reply(

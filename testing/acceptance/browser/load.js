@@ -9,7 +9,7 @@ const { TOP, base64, call, commit, createTopic, produce } = require('./broker');
 const { runSteps } = require('./user');
 
 /** @typedef {import('./user').Step} Step */
-/** @typedef {import('./user').User} User */
+/** @typedef {InstanceType<typeof import('./user').User>} User */
 
 const MIB = 1024 * 1024;
 /** A record has at most 1 MiB, with the tag and length of its value. */
@@ -71,7 +71,7 @@ async function measure(user, method, act) {
   const { page } = user;
   /** @param {number} ms */
   const actFor = async (ms) => {
-    for (const end = Date.now() + ms; Date.now() < end; ) await act();
+    for (const end = Date.now() + ms; Date.now() < end;) await act();
   };
   await actFor(WARM_UP_MS);
   const before = await heapMib(user);

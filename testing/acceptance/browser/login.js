@@ -6,7 +6,7 @@ const { settings } = require('./broker');
 const { runSteps } = require('./user');
 
 /** @typedef {import('./user').Step} Step */
-/** @typedef {import('./user').User} User */
+/** @typedef {InstanceType<typeof import('./user').User>} User */
 
 const LOGIN = 'Log in to Almadia';
 

@@ -6,7 +6,7 @@ const { base64, call, createTopic, settings, shell } = require('./broker');
 const { runSteps } = require('./user');
 
 /** @typedef {import('./user').Step} Step */
-/** @typedef {import('./user').User} User */
+/** @typedef {InstanceType<typeof import('./user').User>} User */
 
 /**
  * @param {string} method

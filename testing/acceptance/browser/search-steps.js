@@ -23,7 +23,7 @@ const register = (subject, text, type = 'AVRO') =>
   });
 
 /**
- * @param {import('./user').User} user
+ * @param {InstanceType<typeof import('./user').User>} user
  * @param {string} button
  */
 async function downloaded(user, button) {

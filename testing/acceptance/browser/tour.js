@@ -6,7 +6,7 @@ const fs = require('node:fs');
 const http = require('node:http');
 const path = require('node:path');
 const { pipeline } = require('node:stream');
-const ts = require('../../../tools/js/node_modules/typescript');
+const acorn = require('../../../tools/js/node_modules/acorn');
 const { base64, call, getTopic, produce, settings, TOP, tellDemo, until } = require('./broker');
 const jobSteps = require('./job-steps');
 const orderSteps = require('./order-steps');
@@ -149,23 +149,14 @@ async function staysBelowThePathOfTheProxy() {
 }
 
 /**
- * The nodes of a script's syntax tree, each with its depth and any text.
+ * A script's syntax tree, without the positions of its nodes.
  * @param {string} text
  */
 function syntaxOf(text) {
-  const file = ts.createSourceFile('a.ts', text, {
-    languageVersion: ts.ScriptTarget.Latest,
-    jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
-  });
-  /** @type {string[]} */
-  const nodes = [];
-  /** @type {(node: ts.Node & {text?: string, operator?: number}, depth: number) => void} */
-  const visit = (node, depth) => {
-    nodes.push([depth, node.kind, node.operator, node.text].join());
-    node.forEachChild((child) => visit(child, depth + 1));
-  };
-  file.forEachChild((child) => visit(child, 0));
-  return nodes;
+  const tree = acorn.parse(text, { ecmaVersion: 'latest', sourceType: 'module' });
+  return JSON.stringify(tree, (key, value) =>
+    key === 'start' || key === 'end' ? undefined : typeof value === 'bigint' ? `${value}n` : value,
+  );
 }
 
 /** @type {Step} */

@@ -12,7 +12,7 @@ const SETTLED_MS = 500;
 
 /**
  * Runs a step with the focus in a screen's filter. The clock belongs to a browser context, so the step gets its own.
- * @param {User} user
+ * @param {InstanceType<typeof User>} user
  * @param {Step} step
  * @param {string} shown a text that the screen has once it is loaded
  */
@@ -59,7 +59,7 @@ function takesNoFilterToTheNextScreen(user) {
 
 /**
  * Runs a step right after the last key of a search in a new topic.
- * @param {User} user
+ * @param {InstanceType<typeof User>} user
  * @param {string} topic
  * @param {Step} step
  */

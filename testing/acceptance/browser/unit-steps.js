@@ -8,7 +8,7 @@ const { base64 } = require('./broker');
 
 /**
  * Each case has the arguments of a function, and then its result or a pattern of its error.
- * @param {import('./user').User} user
+ * @param {InstanceType<typeof import('./user').User>} user
  * @param {string} module below records/
  * @param {string} source of the function; the module is `unit` in it
  * @param {unknown[][]} cases

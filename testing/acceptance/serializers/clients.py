@@ -72,7 +72,7 @@ def ask_broker(cluster: KafkaCluster, request: Json) -> Json:
 
 def start(cluster: KafkaCluster) -> list[Client]:
     packages, python = install_packages()
-    node = [tool("node", "Node 20 or newer"), PROGRAMS / "with-node.js", packages]
+    node = [tool("node", "Node 26 or newer"), PROGRAMS / "with-node.js", packages]
     class_path = compiled(cluster.directory, converter_jars(), "serializers/WithJava.java")
     return [Client("almadia", lambda request: ask_broker(cluster, request), modes=("latest",)),
             Client("python", program(cluster, "python", [python, PROGRAMS / "python_client.py"]), writes_headers=True),

@@ -53,7 +53,7 @@ const OUTPUTS = { 'webpack.cjs': {}, 'webpack.mjs': { module: true, chunkFormat:
 for (const [filename, output] of Object.entries(OUTPUTS))
   test(`webpack makes a working ${filename}`, async () => {
     copyFileSync('app.js', 'app.mjs');
-    const config = { mode: 'production', target: 'node18', entry: './app.mjs', output: { path: process.cwd(), filename, ...output } };
+    const config = { mode: 'production', target: 'node26', entry: './app.mjs', output: { path: process.cwd(), filename, ...output } };
     const stats = await require('node:util').promisify(require('webpack'))({ ...config, experiments: { outputModule: output.module } });
     assert.ok(!stats.hasErrors() && !stats.hasWarnings(), stats.toString());
     expectToWork(filename);

@@ -137,7 +137,7 @@ class Descriptor {
 
   /** @param {Uint8Array} bytes */
   constructor(bytes) {
-    for (const input = new Input(bytes); input.left > 0; ) {
+    for (const input = new Input(bytes); input.left > 0;) {
       const tag = Number(input.varint());
       const [number, wireType] = [tag >>> 3, tag & 7];
       if (wireType === 0) this.numbers[number] = Number(input.varint());

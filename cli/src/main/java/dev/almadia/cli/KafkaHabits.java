@@ -106,10 +106,7 @@ final class KafkaHabits {
   private static boolean takes(CommandSpec spec, String option) {
     return ARGUMENTS.contains(option)
         && spec.positionalParameters().stream()
-            .anyMatch(
-                parameter ->
-                    parameter
-                        .paramLabel()
-                        .startsWith(option.substring(2).toUpperCase(Locale.ROOT)));
+            .anyMatch(parameter ->
+                parameter.paramLabel().startsWith(option.substring(2).toUpperCase(Locale.ROOT)));
   }
 }

@@ -128,7 +128,7 @@ public final class Main {
   /** Fails the command if its output was cut short, whatever its own exit code. */
   private static int flushed(Console console, int exitCode) {
     try {
-      boolean unused = console.flush();
+      boolean _ = console.flush();
       return exitCode;
     } catch (CliException e) {
       // If it failed, it has said why.

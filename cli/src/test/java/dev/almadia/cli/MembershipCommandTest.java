@@ -157,23 +157,22 @@ class MembershipCommandTest {
             "partitions move orders/0 --to 1,4,3", "move replicas",
             "topics alter orders --replication-factor 2", "topic 'orders' from 3 to 2 replicas",
             "cluster balance run", "even out replicas");
-    titles.forEach(
-        (order, title) -> {
-          Cli.Run dry = run(order + " --dry-run").succeeds();
-          assertThat(dry.out())
-              .as(order)
-              .isEqualTo(
-                  """
-                  TOPIC   PARTITION  FROM   TO     TO COPY
-                  orders          0  1 2 3  1 4 3  2.0 MiB
-                  """);
-          assertThat(dry.err())
-              .isEqualTo(
-                  "plan: "
-                      + title
-                      + ", 1 partition to move, about 2.0 MiB to copy\n"
-                      + "dry run: nothing was changed\n");
-        });
+    titles.forEach((order, title) -> {
+      Cli.Run dry = run(order + " --dry-run").succeeds();
+      assertThat(dry.out())
+          .as(order)
+          .isEqualTo(
+              """
+              TOPIC   PARTITION  FROM   TO     TO COPY
+              orders          0  1 2 3  1 4 3  2.0 MiB
+              """);
+      assertThat(dry.err())
+          .isEqualTo(
+              "plan: "
+                  + title
+                  + ", 1 partition to move, about 2.0 MiB to copy\n"
+                  + "dry run: nothing was changed\n");
+    });
     assertThat(membership.orders).isEmpty();
   }
 

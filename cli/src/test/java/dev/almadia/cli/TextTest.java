@@ -75,12 +75,11 @@ class TextTest {
       }
       assertThat(Explanations.find(Reasons.name(reason)))
           .as(reason.name())
-          .hasValueSatisfying(
-              entry -> {
-                assertThat(entry.what()).isNotEmpty();
-                assertThat(entry.why()).isNotEmpty();
-                assertThat(entry.now()).isNotEmpty();
-              });
+          .hasValueSatisfying(entry -> {
+            assertThat(entry.what()).isNotEmpty();
+            assertThat(entry.why()).isNotEmpty();
+            assertThat(entry.now()).isNotEmpty();
+          });
     }
   }
 
@@ -110,16 +109,14 @@ class TextTest {
     }
     assertThat(codes).contains("LEARNER_BEHIND", "NOT_ENOUGH_BROKERS");
     assertThat(codes)
-        .allSatisfy(
-            code ->
-                assertThat(Explanations.find(code))
-                    .as(code)
-                    .hasValueSatisfying(
-                        entry -> {
-                          assertThat(entry.what()).isNotEmpty();
-                          assertThat(entry.why()).isNotEmpty();
-                          assertThat(entry.now()).isNotEmpty();
-                        }));
+        .allSatisfy(code ->
+            assertThat(Explanations.find(code))
+                .as(code)
+                .hasValueSatisfying(entry -> {
+                  assertThat(entry.what()).isNotEmpty();
+                  assertThat(entry.why()).isNotEmpty();
+                  assertThat(entry.now()).isNotEmpty();
+                }));
   }
 
   @Test

@@ -195,7 +195,7 @@ final class BrokerSession implements Session {
     if (isProved) {
       // A tool may have set the same password with a new salt during the exchange.
       requireCurrent(password);
-      boolean unused = isEncrypted();
+      boolean _ = isEncrypted();
       return CompletableFuture.completedFuture(
           adopt(BY_SCRAM, Decision.accept(Passwords.callerOf(password))));
     }

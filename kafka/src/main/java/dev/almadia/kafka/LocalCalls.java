@@ -49,13 +49,11 @@ final class LocalCalls {
       ScheduledExecutorService executor) {}
 
   LocalCalls(List<ServerServiceDefinition> services) {
-    services.forEach(
-        service ->
-            service
-                .getMethods()
-                .forEach(
-                    method ->
-                        methods.put(method.getMethodDescriptor().getFullMethodName(), method)));
+    services.forEach(service ->
+        service
+            .getMethods()
+            .forEach(
+                method -> methods.put(method.getMethodDescriptor().getFullMethodName(), method)));
   }
 
   <Q, R> CompletableFuture<R> call(Client client, MethodDescriptor<Q, R> method, Q request) {
@@ -100,19 +98,18 @@ final class LocalCalls {
     /** Runs an event unless the call has ended. */
     private void run(Runnable event) {
       try {
-        client.executor.execute(
-            () -> {
-              try {
-                if (!result.isDone()) {
-                  context.run(event);
-                }
-              } catch (RuntimeException e) {
-                result.completeExceptionally(e);
-              }
-              if (result.isDone()) {
-                context.close();
-              }
-            });
+        client.executor.execute(() -> {
+          try {
+            if (!result.isDone()) {
+              context.run(event);
+            }
+          } catch (RuntimeException e) {
+            result.completeExceptionally(e);
+          }
+          if (result.isDone()) {
+            context.close();
+          }
+        });
       } catch (RejectedExecutionException portClosed) {
         result.completeExceptionally(Errors.REQUEST_TIMED_OUT.exception());
       }
@@ -130,14 +127,13 @@ final class LocalCalls {
 
     @Override
     public void request(int messages) {
-      run(
-          () -> {
-            if (!isDelivered) {
-              isDelivered = true;
-              listener.onMessage(getMethodDescriptor().parseRequest(request.newInput()));
-              listener.onHalfClose();
-            }
-          });
+      run(() -> {
+        if (!isDelivered) {
+          isDelivered = true;
+          listener.onMessage(getMethodDescriptor().parseRequest(request.newInput()));
+          listener.onHalfClose();
+        }
+      });
     }
 
     @Override
@@ -151,17 +147,16 @@ final class LocalCalls {
 
     @Override
     public void close(Status status, Metadata trailers) {
-      run(
-          () -> {
-            listener.onComplete();
-            if (status.isOk()) {
-              result.complete(response);
-            } else {
-              RuntimeException failure = status.asRuntimeException(trailers);
-              BrokerError error = Statuses.errorOf(failure);
-              result.completeExceptionally(error == null ? failure : new BrokerException(error));
-            }
-          });
+      run(() -> {
+        listener.onComplete();
+        if (status.isOk()) {
+          result.complete(response);
+        } else {
+          RuntimeException failure = status.asRuntimeException(trailers);
+          BrokerError error = Statuses.errorOf(failure);
+          result.completeExceptionally(error == null ? failure : new BrokerException(error));
+        }
+      });
     }
 
     @Override

@@ -85,13 +85,12 @@ public final class Clients implements AutoCloseable {
     List<String> read = new ArrayList<>();
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              consumer
-                  .poll(Duration.ofMillis(20))
-                  .forEach(record -> read.add(record.offset() + ":" + record.value()));
-              return consumer.position(partition) >= end;
-            });
+        .until(() -> {
+          consumer
+              .poll(Duration.ofMillis(20))
+              .forEach(record -> read.add(record.offset() + ":" + record.value()));
+          return consumer.position(partition) >= end;
+        });
     return read;
   }
 

@@ -166,16 +166,15 @@ class ListenersTest {
 
       var keys = List.of("a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l");
       await()
-          .untilAsserted(
-              () -> {
-                FindCoordinatorResponseData found =
-                    client.call(new FindCoordinatorRequestData().setCoordinatorKeys(keys));
-                assertThat(found.coordinators())
-                    .filteredOn(one -> one.errorCode() == 0)
-                    .extracting(one -> one.host() + ":" + one.port())
-                    .isNotEmpty()
-                    .isSubsetOf(outside(1), outside(2));
-              });
+          .untilAsserted(() -> {
+            FindCoordinatorResponseData found =
+                client.call(new FindCoordinatorRequestData().setCoordinatorKeys(keys));
+            assertThat(found.coordinators())
+                .filteredOn(one -> one.errorCode() == 0)
+                .extracting(one -> one.host() + ":" + one.port())
+                .isNotEmpty()
+                .isSubsetOf(outside(1), outside(2));
+          });
     }
     assertThat(fetch(outsidePorts.get(0), 1, "").nodeEndpoints())
         .extracting(one -> one.host() + ":" + one.port())
@@ -216,12 +215,11 @@ class ListenersTest {
       await()
           .pollInSameThread()
           .ignoreExceptions()
-          .until(
-              () -> {
-                member.poll(Duration.ofMillis(20));
-                var described = admin.describeShareGroups(List.of(group)).all().get();
-                return described.get(group).members().size() == 1;
-              });
+          .until(() -> {
+            member.poll(Duration.ofMillis(20));
+            var described = admin.describeShareGroups(List.of(group)).all().get();
+            return described.get(group).members().size() == 1;
+          });
     }
   }
 
@@ -259,18 +257,16 @@ class ListenersTest {
 
     assertThat(service.listBrokers(ListBrokersRequest.getDefaultInstance()).getBrokers(1))
         .satisfies(broker -> assertThat(broker.getKafkaEndpoint()).isEqualTo(inside(2)))
-        .satisfies(
-            broker ->
-                assertThat(broker.getKafkaListenersList())
-                    .extracting(KafkaListener::getEndpoint)
-                    .containsExactly(inside(2), outside(2), "127.0.0.1:" + balancedPort));
+        .satisfies(broker ->
+            assertThat(broker.getKafkaListenersList())
+                .extracting(KafkaListener::getEndpoint)
+                .containsExactly(inside(2), outside(2), "127.0.0.1:" + balancedPort));
     var request = GetClusterHealthRequest.newBuilder().setAllChecks(true).build();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(service.getClusterHealth(request).getAdvisoriesList())
-                    .extracting(finding -> finding.getMessage())
-                    .contains(
-                        "kafka-listen differs between brokers: default on [3], inside+outside on [1, 2]"));
+        .untilAsserted(() ->
+            assertThat(service.getClusterHealth(request).getAdvisoriesList())
+                .extracting(finding -> finding.getMessage())
+                .contains(
+                    "kafka-listen differs between brokers: default on [3], inside+outside on [1, 2]"));
   }
 }

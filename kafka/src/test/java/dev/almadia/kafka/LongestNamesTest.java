@@ -171,19 +171,17 @@ class LongestNamesTest {
   /** The classic group goes on behind the offset that the transaction has committed. */
   private void consumeInGroups(Clients clients) {
     Map.of(CLASSIC, "classic", MODERN, "consumer")
-        .forEach(
-            (group, protocol) -> {
-              var consumer = clients.consumer("group.id", group, "group.protocol", protocol);
-              consumer.subscribe(List.of(TOPIC));
-              var records =
-                  await()
-                      .pollInSameThread()
-                      .until(() -> consumer.poll(Duration.ofMillis(20)), some -> !some.isEmpty());
-              assertThat(records.iterator().next().offset())
-                  .isEqualTo(group.equals(MODERN) ? 0 : 1);
-              consumer.commitSync(Map.of(PARTITION, new OffsetAndMetadata(2, NOTE)));
-              consumer.unsubscribe();
-            });
+        .forEach((group, protocol) -> {
+          var consumer = clients.consumer("group.id", group, "group.protocol", protocol);
+          consumer.subscribe(List.of(TOPIC));
+          var records =
+              await()
+                  .pollInSameThread()
+                  .until(() -> consumer.poll(Duration.ofMillis(20)), some -> !some.isEmpty());
+          assertThat(records.iterator().next().offset()).isEqualTo(group.equals(MODERN) ? 0 : 1);
+          consumer.commitSync(Map.of(PARTITION, new OffsetAndMetadata(2, NOTE)));
+          consumer.unsubscribe();
+        });
   }
 
   /** The transaction's handle holds the group's name. */
@@ -216,12 +214,11 @@ class LongestNamesTest {
     consumer.subscribe(List.of(TOPIC));
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              Lists.newArrayList(consumer.poll(Duration.ofMillis(20)))
-                  .forEach(record -> consumer.acknowledge(record, AcknowledgeType.REJECT));
-              return BrokerClusterTest.fetch(channel(), DEAD, 0).size() == 2;
-            });
+        .until(() -> {
+          Lists.newArrayList(consumer.poll(Duration.ofMillis(20)))
+              .forEach(record -> consumer.acknowledge(record, AcknowledgeType.REJECT));
+          return BrokerClusterTest.fetch(channel(), DEAD, 0).size() == 2;
+        });
   }
 
   private String http(String method, String path) throws Exception {
@@ -245,13 +242,12 @@ class LongestNamesTest {
     var groups = GroupServiceGrpc.newBlockingStub(channel());
     var list = ListGroupsRequest.newBuilder().setIncludeLag(true).setPageToken(CLASSIC).build();
     await()
-        .until(
-            () ->
-                groups.listGroups(list).getGroupsList().stream()
-                    .filter(GroupSummary::hasLag)
-                    .map(GroupSummary::getGroup)
-                    .toList()
-                    .equals(List.of(NATIVE, MODERN)));
+        .until(() ->
+            groups.listGroups(list).getGroupsList().stream()
+                .filter(GroupSummary::hasLag)
+                .map(GroupSummary::getGroup)
+                .toList()
+                .equals(List.of(NATIVE, MODERN)));
     var absent = GetQueueGroupRequest.newBuilder().setGroup(group("none")).build();
     assertThatThrownBy(() -> queues().getQueueGroup(absent)).hasMessageContaining("does not exist");
     assertThat(http("GET", "/v1/topics/" + TOPIC + "/latest?key=other")).contains("\"c\"");

@@ -181,11 +181,10 @@ class PlaintextListenerTest {
     var request = GetClusterHealthRequest.newBuilder().setAllChecks(true).build();
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(service.getClusterHealth(request).getAdvisoriesList())
-                    .filteredOn(finding -> finding.getCode().equals("KAFKA_PLAINTEXT"))
-                    .extracting(finding -> finding.getMessage())
-                    .containsExactly("these Kafka listeners take SCRAM without TLS: mesh on [1]"));
+        .untilAsserted(() ->
+            assertThat(service.getClusterHealth(request).getAdvisoriesList())
+                .filteredOn(finding -> finding.getCode().equals("KAFKA_PLAINTEXT"))
+                .extracting(finding -> finding.getMessage())
+                .containsExactly("these Kafka listeners take SCRAM without TLS: mesh on [1]"));
   }
 }

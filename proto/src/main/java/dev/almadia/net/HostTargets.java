@@ -129,13 +129,12 @@ public final class HostTargets {
                 Status.UNAVAILABLE.withDescription("Unable to resolve host " + host).withCause(e));
       }
       ResolutionResult result = ResolutionResult.newBuilder().setAddressesOrError(found).build();
-      context.execute(
-          () -> {
-            resolving = false;
-            if (!ended) {
-              Status unused = listener.onResult2(result);
-            }
-          });
+      context.execute(() -> {
+        resolving = false;
+        if (!ended) {
+          Status unused = listener.onResult2(result);
+        }
+      });
     }
 
     @Override

@@ -43,9 +43,8 @@ class RelocatedJarIT {
             dependencies.replaceAll("(?s)<exclusions>.*?</exclusions>", "").split("<dependency>"))
         .filteredOn(dependency -> !dependency.contains("<scope>test</scope>"))
         .anyMatch(dependency -> dependency.contains("slf4j-api"))
-        .noneMatch(
-            dependency ->
-                dependency.matches("(?s).*<groupId>[^<]*(fasterxml|networknt|ethlo|avro).*"));
+        .noneMatch(dependency ->
+            dependency.matches("(?s).*<groupId>[^<]*(fasterxml|networknt|ethlo|avro).*"));
   }
 
   @Test

@@ -35,7 +35,7 @@ public final class CostlyTables {
   private static boolean passesCheck(DataDirectory directory) {
     try {
       new RepairFiles(directory).checkUser();
-      var unused = new StoreCheck(directory, true);
+      var _ = new StoreCheck(directory, true);
       return true;
     } catch (IOException e) {
       throw failure(directory, e);
@@ -57,7 +57,7 @@ public final class CostlyTables {
     TableMender mender =
         new TableMender(directory, options, null, bytes -> new MendingBudget(Long.MAX_VALUE));
     try {
-      var unused = new StoreCheck(directory, true).accept();
+      var _ = new StoreCheck(directory, true).accept();
       for (DamagedTable table : tables) {
         // The file stays noted as costly, so that a repair that is cut short can be repeated.
         DamagedTables.keep(directory, new DamagedTable(table.number(), DamagedTable.UNKNOWN, true));

@@ -63,11 +63,11 @@ final class DamagedRounds {
             return;
           }
           if (family == RocksFiles.META) {
-            var unused = GroupMeta.decode(RoundRecord.bytes(value), key.getLong(1));
+            var _ = GroupMeta.decode(RoundRecord.bytes(value), key.getLong(1));
           } else if (family == RocksFiles.STATE) {
-            var unused = CheckpointCodec.decode(key.getLong(0), RoundRecord.bytes(value));
+            var _ = CheckpointCodec.decode(key.getLong(0), RoundRecord.bytes(value));
           } else if (family == RocksFiles.HEADERS) {
-            var unused =
+            var _ =
                 HeaderCodec.getRow(
                     RoundRecord.bytes(value), key.getLong(0), key.getLong(Long.BYTES));
           } else if (RocksFiles.isLog(family) && syndromeOfEntry(key, value) != 0) {

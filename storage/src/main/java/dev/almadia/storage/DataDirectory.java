@@ -161,7 +161,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   private static void writeProcessId(Path path, FileChannel channel) {
     try {
-      FileChannel unused = channel.truncate(0);
+      FileChannel _ = channel.truncate(0);
       SafeFiles.writeFully(
           channel, ByteBuffer.wrap((ProcessHandle.current().pid() + "\n").getBytes(UTF_8)), 0);
     } catch (IOException e) {

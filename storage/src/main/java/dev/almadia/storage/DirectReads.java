@@ -1,37 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /** Reads from the device and leaves the page cache as it is, where the file system allows that. */
 final class DirectReads {
+  /** Opens a file with O_DIRECT. */
+  static final OpenOption DIRECT = findDirectOption();
+
   private static final int PIECE_BYTES = 512 << 10;
 
   /** The text of EIO; Java gives no number. In other locales the read falls back to the cache. */
   private static final String DEVICE_ERROR = "Input/output error";
 
-  /**
-   * Aligned memory for each thread that reads. Java 17 would make its own for a heap buffer, and
-   * then fail to free it in the thread's later reads.
-   */
+  /** Direct I/O needs aligned memory. Each thread that reads has one piece of it. */
   private static final ThreadLocal<ByteBuffer> PIECE =
-      ThreadLocal.withInitial(
-          () ->
-              ByteBuffer.allocateDirect(PIECE_BYTES + 2 * Journal.PAGE_BYTES)
-                  .alignedSlice(Journal.PAGE_BYTES));
+      ThreadLocal.withInitial(() ->
+          ByteBuffer.allocateDirect(PIECE_BYTES + 2 * Journal.PAGE_BYTES)
+              .alignedSlice(Journal.PAGE_BYTES));
 
   private DirectReads() {}
+
+  /** If the code named the JDK's class, javac would give a warning that nothing suppresses. */
+  private static OpenOption findDirectOption() {
+    try {
+      return (OpenOption)
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("this Java lacks the module jdk.unsupported", e);
+    }
+  }
 
   /** Fills the buffer, whose position stays. Returns false if the file ends earlier. */
   static boolean fill(Path file, long position, ByteBuffer into) throws IOException {
     FileChannel direct;
     try {
-      direct = FileChannel.open(file, StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
+      direct = FileChannel.open(file, StandardOpenOption.READ, DIRECT);
     } catch (IOException | UnsupportedOperationException e) {
       return fillCached(file, position, into);
     }

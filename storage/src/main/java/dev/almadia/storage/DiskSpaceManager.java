@@ -106,7 +106,7 @@ final class DiskSpaceManager {
     long bytes = device.getUsableSpace();
     if (bytes == 0) {
       // Java also returns 0 if it cannot tell. In that case, deviceBytes throws.
-      long unused = deviceBytes();
+      long _ = deviceBytes();
     }
     return bytes;
   }

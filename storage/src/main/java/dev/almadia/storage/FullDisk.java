@@ -27,7 +27,7 @@ public final class FullDisk {
   private static String systemText() {
     try (FileChannel full = FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE)) {
       try {
-        int unused = full.write(ByteBuffer.allocate(1));
+        int _ = full.write(ByteBuffer.allocate(1));
       } catch (IOException e) {
         if (e.getClass() == IOException.class) {
           return String.valueOf(e.getMessage());

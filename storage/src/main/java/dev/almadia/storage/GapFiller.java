@@ -10,6 +10,7 @@ import dev.almadia.raft.core.log.StandIn;
 import dev.almadia.raft.store.Damage;
 import dev.almadia.raft.store.ReadBuffers;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -108,7 +109,7 @@ public final class GapFiller {
               .replacing(groupId, header));
     }
     gaps.computeIfAbsent(groupId, id -> new ArrayList<>()).add(gap);
-    return standIns;
+    return Collections.unmodifiableList(standIns);
   }
 
   /**

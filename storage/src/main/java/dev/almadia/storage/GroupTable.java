@@ -30,9 +30,8 @@ final class GroupTable {
 
   /** Publishes the states that a round has written. These groups no longer have a fault. */
   void update(Map<Long, GroupState> changed) {
-    changed.forEach(
-        (groupId, state) ->
-            states.compute(groupId, (id, old) -> state.meta().destroyed() ? null : state));
+    changed.forEach((groupId, state) ->
+        states.compute(groupId, (id, old) -> state.meta().destroyed() ? null : state));
     faults.keySet().removeAll(changed.keySet());
   }
 

@@ -120,7 +120,7 @@ final class LostHeaders {
     }
     for (Map.Entry<Long, List<Range>> log : shared.entrySet()) {
       GroupMeta meta = Objects.requireNonNull(logs.get(log.getKey()));
-      long unused = deriveTail(log.getKey(), meta, log.getValue());
+      long _ = deriveTail(log.getKey(), meta, log.getValue());
     }
   }
 
@@ -188,9 +188,8 @@ final class LostHeaders {
   private void readPayloadFiles() throws RocksDBException, IOException, TableMender.Obstacle {
     Map<Long, Long> fromIndexes = new HashMap<>();
     tails.forEach((groupId, tail) -> fromIndexes.put(groupId, tail.firstKey()));
-    ranges.forEach(
-        (groupId, all) ->
-            all.forEach(one -> fromIndexes.merge(groupId, one.fromIndex(), Math::min)));
+    ranges.forEach((groupId, all) ->
+        all.forEach(one -> fromIndexes.merge(groupId, one.fromIndex(), Math::min)));
     try (ShareSearch search = new ShareSearch(files, budget, fromIndexes)) {
       for (var shares = search.nextFile(); !shares.isEmpty(); shares = search.nextFile()) {
         Map<Id, JournalPlace> starts = wantedIn(shares);

@@ -210,22 +210,21 @@ final class LostRows {
     for (Map.Entry<Long, GroupState> group : known.states().entrySet()) {
       rows.keep(Keys.group(group.getKey()), group.getValue().meta().encode(group.getKey()));
     }
-    scanOtherFiles(
-        (key, value) -> {
-          if (value != null && Keys.isGroup(key) && isInGap.test(key)) {
-            long groupId = Keys.groupOfMeta(key);
-            GroupMeta meta = decode(groupId, value);
-            // A group that memory lacks was destroyed, so it gets a tombstone. An unusable row must
-            // stay unusable.
-            rows.keep(
-                key,
-                meta == null
-                    ? value
-                    : known.faults().containsKey(groupId)
-                        ? new byte[1]
-                        : meta.withDestroyed().encode(groupId));
-          }
-        });
+    scanOtherFiles((key, value) -> {
+      if (value != null && Keys.isGroup(key) && isInGap.test(key)) {
+        long groupId = Keys.groupOfMeta(key);
+        GroupMeta meta = decode(groupId, value);
+        // A group that memory lacks was destroyed, so it gets a tombstone. An unusable row must
+        // stay unusable.
+        rows.keep(
+            key,
+            meta == null
+                ? value
+                : known.faults().containsKey(groupId)
+                    ? new byte[1]
+                    : meta.withDestroyed().encode(groupId));
+      }
+    });
   }
 
   /** Replaces lost checkpoints by older ones that the log's remaining entries can follow. */
@@ -247,18 +246,17 @@ final class LostRows {
         }
       }
     }
-    scanOtherFiles(
-        (key, value) -> {
-          long groupId = Keys.groupOfEntry(key);
-          GroupMeta meta = groups.get(groupId);
-          long index = value == null ? 0 : CheckpointCodec.indexOf(value);
-          if (meta != null
-              && index <= meta.commitIndex()
-              && index >= neededIndexes.getOrDefault(groupId, Long.MAX_VALUE)) {
-            rows.put(key, value);
-            neededIndexes.remove(groupId);
-          }
-        });
+    scanOtherFiles((key, value) -> {
+      long groupId = Keys.groupOfEntry(key);
+      GroupMeta meta = groups.get(groupId);
+      long index = value == null ? 0 : CheckpointCodec.indexOf(value);
+      if (meta != null
+          && index <= meta.commitIndex()
+          && index >= neededIndexes.getOrDefault(groupId, Long.MAX_VALUE)) {
+        rows.put(key, value);
+        neededIndexes.remove(groupId);
+      }
+    });
     if (!neededIndexes.isEmpty()) {
       throw new TableMender.Obstacle(
           "Raft groups " + neededIndexes.keySet() + " have no other checkpoint");
@@ -270,7 +268,7 @@ final class LostRows {
       throws RocksDBException, IOException {
     for (LiveFileMetaData other : files.db().getLiveFilesMetaData()) {
       if (files.familyOf(other) == family && !other.fileName().equals(table.fileName())) {
-        var unused = TableFile.of(files, other).scan(visitor);
+        var _ = TableFile.of(files, other).scan(visitor);
       }
     }
   }

@@ -72,7 +72,7 @@ record ManifestChange(
           if (tag != COMPARATOR && tag != NEW_FAMILY && (tag & OPTIONAL) == 0) {
             throw new IllegalArgumentException("tag " + tag);
           }
-          byte[] unused = Varints.getBytes(from);
+          byte[] _ = Varints.getBytes(from);
         }
       }
     }
@@ -98,7 +98,7 @@ record ManifestChange(
             Varints.get(from),
             Varints.get(from));
     while (Varints.get(from) != END_OF_FILE_FIELDS) {
-      byte[] unused = Varints.getBytes(from);
+      byte[] _ = Varints.getBytes(from);
     }
     return table;
   }

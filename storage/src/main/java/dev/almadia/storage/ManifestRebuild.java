@@ -98,10 +98,9 @@ final class ManifestRebuild {
     int logs = RocksManifest.familiesByOptions(store) - fixed;
     if (logs < 1
         || tables.stream()
-            .anyMatch(
-                table ->
-                    RocksFiles.isLog(table.family())
-                        && table.family() != fixed + Keys.groupOfEntry(table.smallest()) % logs)) {
+            .anyMatch(table ->
+                RocksFiles.isLog(table.family())
+                    && table.family() != fixed + Keys.groupOfEntry(table.smallest()) % logs)) {
       throw new StoreException(
           Reason.CORRUPT,
           "local storage in "
@@ -163,7 +162,7 @@ final class ManifestRebuild {
                 .map(table -> table.number() + ".sst")
                 .toList();
         if (!names.isEmpty()) {
-          List<String> unused = db.compactFiles(output, family, names, LAST_LEVEL - 1, 0, null);
+          List<String> _ = db.compactFiles(output, family, names, LAST_LEVEL - 1, 0, null);
         }
       }
     }
@@ -172,11 +171,10 @@ final class ManifestRebuild {
   private static List<ColumnFamilyDescriptor> descriptors(
       List<String> families, ColumnFamilyOptions plain, ColumnFamilyOptions log) {
     return families.stream()
-        .map(
-            name ->
-                new ColumnFamilyDescriptor(
-                    name.getBytes(StandardCharsets.US_ASCII),
-                    FIXED_FAMILIES.contains(name) ? plain : log))
+        .map(name ->
+            new ColumnFamilyDescriptor(
+                name.getBytes(StandardCharsets.US_ASCII),
+                FIXED_FAMILIES.contains(name) ? plain : log))
         .toList();
   }
 }

@@ -43,7 +43,7 @@ final class MendedRows implements AutoCloseable {
    */
   boolean isBlocked(byte[] key) throws RocksDBException {
     try {
-      byte[] unused = get(key);
+      byte[] _ = get(key);
       return false;
     } catch (RocksDBException e) {
       checkBlocked(e);

@@ -3,6 +3,7 @@ package dev.almadia.storage;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -168,10 +169,9 @@ final class PayloadCensus {
   /** As {@link #filesToEmpty}, among the files that no rolls will soon free. */
   List<Long> lastingFilesToEmpty(long wasteBytesMax) {
     List<Long> chosen =
-        movable(
-            file ->
-                wastesOneIn(WASTE_PART_MIN, file)
-                    && rollingByFile.getOrDefault(file, 0L) * DYING_PART < size(file));
+        movable(file ->
+            wastesOneIn(WASTE_PART_MIN, file)
+                && rollingByFile.getOrDefault(file, 0L) * DYING_PART < size(file));
     return firstOf(chosen, waste(chosen) - wasteBytesMax);
   }
 
@@ -198,7 +198,7 @@ final class PayloadCensus {
         }
       }
     }
-    return packed;
+    return Collections.unmodifiableMap(packed);
   }
 
   /** The matching files whose payloads can move, the most wasteful first. */

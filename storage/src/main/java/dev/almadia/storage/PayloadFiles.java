@@ -94,7 +94,7 @@ final class PayloadFiles implements AutoCloseable {
       // not grow the file.
       if (usedBytes < channel.size() - channel.size() / STALE_PART) {
         points.before(DurableStep.PAYLOAD_CUT);
-        var unused = channel.truncate(usedBytes);
+        var _ = channel.truncate(usedBytes);
         points.after(DurableStep.PAYLOAD_CUT);
       }
       sizes.put(file.number(), channel.size());

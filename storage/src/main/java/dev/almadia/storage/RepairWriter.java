@@ -55,25 +55,23 @@ final class RepairWriter implements AutoCloseable {
   }
 
   void putCheckpoint(long groupId, @Nullable Checkpoint checkpoint) throws RocksDBException {
-    write(
-        round -> {
-          if (checkpoint == null) {
-            round.delete(RocksFiles.STATE, Keys.state(groupId));
-          } else {
-            round.put(
-                RocksFiles.STATE, Keys.state(groupId), CheckpointCodec.encode(groupId, checkpoint));
-          }
-        });
+    write(round -> {
+      if (checkpoint == null) {
+        round.delete(RocksFiles.STATE, Keys.state(groupId));
+      } else {
+        round.put(
+            RocksFiles.STATE, Keys.state(groupId), CheckpointCodec.encode(groupId, checkpoint));
+      }
+    });
   }
 
   void deleteEntries(long groupId, long fromIndex) throws RocksDBException {
     byte[] from = Keys.entry(groupId, fromIndex);
     byte[] to = Keys.entry(groupId, Long.MAX_VALUE);
-    write(
-        round -> {
-          round.deleteRange(files.logOf(groupId), from, to);
-          round.deleteRange(RocksFiles.HEADERS, from, to);
-        });
+    write(round -> {
+      round.deleteRange(files.logOf(groupId), from, to);
+      round.deleteRange(RocksFiles.HEADERS, from, to);
+    });
   }
 
   /** Leaves nothing of a group, not even a tombstone. */

@@ -166,13 +166,11 @@ public final class RepairingLogStore implements LogStore {
 
   private void look() {
     try {
-      with(
-          used ->
-              used.whileOpen(
-                  () -> {
-                    watch.look(used);
-                    return 0;
-                  }));
+      with(used ->
+          used.whileOpen(() -> {
+            watch.look(used);
+            return 0;
+          }));
     } catch (StoreException e) {
       // A later look succeeds when files can be opened and written again.
       if (e.reason() != Reason.INACCESSIBLE
@@ -199,13 +197,12 @@ public final class RepairingLogStore implements LogStore {
       former.closeFiles();
       former
           .spaceWaiter()
-          .retry(
-              () -> {
-                watch
-                    .due()
-                    .forEach(number -> DamagedTables.keep(directory, number, DamagedTable.UNKNOWN));
-                store = openWith(directory, () -> RocksLogStore.reopen(former));
-              });
+          .retry(() -> {
+            watch
+                .due()
+                .forEach(number -> DamagedTables.keep(directory, number, DamagedTable.UNKNOWN));
+            store = openWith(directory, () -> RocksLogStore.reopen(former));
+          });
       watch.due().clear();
     } catch (IOException | RocksDBException e) {
       throw new StoreException(Reason.IO, "cannot repair a damaged table file: " + e, e);
@@ -351,11 +348,10 @@ public final class RepairingLogStore implements LogStore {
 
   @Override
   public void makeRoom() {
-    with(
-        used -> {
-          used.makeRoom();
-          return 0;
-        });
+    with(used -> {
+      used.makeRoom();
+      return 0;
+    });
   }
 
   @Override

@@ -144,6 +144,7 @@ final class RocksFiles implements AutoCloseable {
         options -> options.setParanoidChecks(false));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static RocksFiles open(
       DataDirectory directory,
       Path store,

@@ -207,21 +207,20 @@ public final class RocksLogStore implements LogStore {
    * rows. Log writer thread only.
    */
   void settle() {
-    runWhileOpen(
-        () -> {
-          try (FlushOptions waiting = new FlushOptions().setAllowWriteStall(true)) {
-            journal.sync();
-            if (writer.rowWriter().tryDrain() && !writer.lacksSpace() && !room.isShort()) {
-              files.db().flush(waiting, files.all());
-            }
-          } catch (IOException e) {
-            throw new StoreException(Reason.IO, "cannot sync the journal: " + e, e);
-          } catch (RocksDBException e) {
-            if (StoreErrors.damagedTable(e) == 0 && !FullDisk.isCause(e)) {
-              throw StoreErrors.of(e, "the memtables cannot be flushed");
-            }
-          }
-        });
+    runWhileOpen(() -> {
+      try (FlushOptions waiting = new FlushOptions().setAllowWriteStall(true)) {
+        journal.sync();
+        if (writer.rowWriter().tryDrain() && !writer.lacksSpace() && !room.isShort()) {
+          files.db().flush(waiting, files.all());
+        }
+      } catch (IOException e) {
+        throw new StoreException(Reason.IO, "cannot sync the journal: " + e, e);
+      } catch (RocksDBException e) {
+        if (StoreErrors.damagedTable(e) == 0 && !FullDisk.isCause(e)) {
+          throw StoreErrors.of(e, "the memtables cannot be flushed");
+        }
+      }
+    });
   }
 
   @Override
@@ -231,50 +230,45 @@ public final class RocksLogStore implements LogStore {
 
   @Override
   public List<RestoredGroup> restore() {
-    return whileOpen(
-        () -> {
-          // Deferred rows go to RocksDB first, because the restorer scans only that.
-          boolean unused = writer.rowWriter().tryDrain();
-          Restorer restorer = new Restorer(files, groups.states(), groups.faults());
-          List<RestoredGroup> restored = restorer.restore();
-          groups.faults().putAll(restorer.faults());
-          return restored;
-        });
+    return whileOpen(() -> {
+      // Deferred rows go to RocksDB first, because the restorer scans only that.
+      boolean _ = writer.rowWriter().tryDrain();
+      Restorer restorer = new Restorer(files, groups.states(), groups.faults());
+      List<RestoredGroup> restored = restorer.restore();
+      groups.faults().putAll(restorer.faults());
+      return restored;
+    });
   }
 
   @Override
   public RestoredGroup restore(long groupId) {
-    return whileOpen(
-        () -> {
-          GroupFault fault = groups.faults().get(groupId);
-          GroupState state = groups.states().get(groupId);
-          if (fault == null) {
-            return LogStore.super.restore(groupId);
-          }
-          if (state == null || state.meta().destroyed()) {
-            return fault.restored(groupId, state);
-          }
-          Restorer restorer = new Restorer(files, Map.of(), Map.of());
-          restorer.load(groupId, state.meta());
-          RestoredGroup found = restorer.restore().get(0);
-          return found.log() == null
-                  || groups.maybeEndFault(
-                      groupId, state, restorer.states().getOrDefault(groupId, state))
-              ? found
-              : LogStore.super.restore(groupId);
-        });
+    return whileOpen(() -> {
+      GroupFault fault = groups.faults().get(groupId);
+      GroupState state = groups.states().get(groupId);
+      if (fault == null) {
+        return LogStore.super.restore(groupId);
+      }
+      if (state == null || state.meta().destroyed()) {
+        return fault.restored(groupId, state);
+      }
+      Restorer restorer = new Restorer(files, Map.of(), Map.of());
+      restorer.load(groupId, state.meta());
+      RestoredGroup found = restorer.restore().get(0);
+      return found.log() == null
+              || groups.maybeEndFault(
+                  groupId, state, restorer.states().getOrDefault(groupId, state))
+          ? found
+          : LogStore.super.restore(groupId);
+    });
   }
 
   @Override
   public Optional<Checkpoint> checkpoint(long groupId) {
     try {
-      return whileOpen(
-          () ->
-              Optional.ofNullable(groups.states().get(groupId))
-                  .map(
-                      state ->
-                          new Restorer(files, Map.of(), Map.of())
-                              .checkpointOf(groupId, state.meta())));
+      return whileOpen(() ->
+          Optional.ofNullable(groups.states().get(groupId))
+              .map(state ->
+                  new Restorer(files, Map.of(), Map.of()).checkpointOf(groupId, state.meta())));
     } catch (StoreException e) {
       if (e.reason() == Reason.INACCESSIBLE) {
         throw e;
@@ -328,11 +322,10 @@ public final class RocksLogStore implements LogStore {
   }
 
   private void runWhileOpen(Runnable body) {
-    whileOpen(
-        () -> {
-          body.run();
-          return 0;
-        });
+    whileOpen(() -> {
+      body.run();
+      return 0;
+    });
   }
 
   <T> T whileOpen(Supplier<T> body) {
@@ -428,9 +421,8 @@ public final class RocksLogStore implements LogStore {
   public Optional<LogExtent> extent(long groupId) {
     return Optional.ofNullable(groups.states().get(groupId))
         .filter(state -> !state.meta().destroyed())
-        .map(
-            state ->
-                new LogExtent(state.firstIndex(), state.lastIndex(), state.meta().commitIndex()));
+        .map(state ->
+            new LogExtent(state.firstIndex(), state.lastIndex(), state.meta().commitIndex()));
   }
 
   @Override

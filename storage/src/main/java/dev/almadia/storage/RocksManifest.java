@@ -189,9 +189,8 @@ final class RocksManifest {
   /** Replaces the file by one that does not list these tables. */
   void writeWithout(List<Table> removed) throws IOException {
     List<byte[]> changes = new ArrayList<>(records.beforeDamage().subList(0, changeCount));
-    removed.forEach(
-        table ->
-            changes.add(ManifestChange.deleteTable(table.family(), table.level(), table.number())));
+    removed.forEach(table ->
+        changes.add(ManifestChange.deleteTable(table.family(), table.level(), table.number())));
     write(file, changes);
   }
 

@@ -74,15 +74,14 @@ final class RoundWriter implements AutoCloseable {
   }
 
   void write(WriteRound round, Runnable onWritten) {
-    guarded(
-        () -> {
-          long startNanos = System.nanoTime();
-          batch.fill(round, nextStamp(), payloads);
-          if (batch.revives()) {
-            housekeeping.awaitFileRemovals();
-          }
-          writeBatch(round.sync(), startNanos, onWritten);
-        });
+    guarded(() -> {
+      long startNanos = System.nanoTime();
+      batch.fill(round, nextStamp(), payloads);
+      if (batch.revives()) {
+        housekeeping.awaitFileRemovals();
+      }
+      writeBatch(round.sync(), startNanos, onWritten);
+    });
   }
 
   private RoundStamp nextStamp() {

@@ -30,7 +30,7 @@ final class RowBuffers {
   void giveBack(ByteBuffer buffer) {
     if (buffer.capacity() <= KEPT_BYTES_MAX) {
       // A full pool drops the buffer.
-      boolean unused = free.offer(buffer);
+      boolean _ = free.offer(buffer);
     }
   }
 

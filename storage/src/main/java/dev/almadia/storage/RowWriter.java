@@ -130,7 +130,7 @@ final class RowWriter implements AutoCloseable {
   /** Drains what it can between rounds. Returns false if the next round will meet a failure. */
   boolean tryDrain() {
     try {
-      boolean unused = drain();
+      boolean _ = drain();
       return true;
     } catch (RocksDBException e) {
       return false;

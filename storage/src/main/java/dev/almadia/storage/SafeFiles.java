@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.storage;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.ByteBuffer;
@@ -130,7 +129,7 @@ final class SafeFiles {
   static void cut(Path file, long bytes, CrashPoints points) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       points.before(DurableStep.LOG_CUT);
-      FileChannel unused = channel.truncate(bytes);
+      FileChannel _ = channel.truncate(bytes);
       points.after(DurableStep.LOG_CUT);
       points.before(DurableStep.LOG_CUT_SYNC);
       sync(channel, true);
@@ -147,7 +146,7 @@ final class SafeFiles {
 
   /** Opens a file for direct writes, which must cover whole blocks, in the file and in memory. */
   static FileChannel openForDirectWrites(Path file) throws IOException {
-    return FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
+    return FileChannel.open(file, StandardOpenOption.WRITE, DirectReads.DIRECT);
   }
 
   /** Whether this directory supports direct I/O for writes. */

@@ -262,7 +262,7 @@ public final class SegmentDirectory implements SegmentFiles {
     @Override
     public void truncate(long size) {
       try {
-        var unused = channel.truncate(size);
+        var _ = channel.truncate(size);
         writtenBytes = size;
         syncedBytes = Math.min(syncedBytes, size);
       } catch (IOException e) {

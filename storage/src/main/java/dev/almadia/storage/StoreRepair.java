@@ -295,19 +295,17 @@ public final class StoreRepair implements AutoCloseable {
    */
   public void adopt(Map<Long, NewReplica> replicas) {
     if (hasOldRows) {
-      change(
-          () -> {
-            for (Map.Entry<Long, NewReplica> one : replicas.entrySet()) {
-              long groupId = one.getKey();
-              Group group = groups.get(groupId);
-              if (group != null && (group.selfId() == 0 || adopted.contains(groupId))) {
-                adopted.add(groupId);
-                writer.putMeta(
-                    groupId,
-                    MetaSalvage.caughtUp(files, groupId, GroupMeta.created(one.getValue())));
-              }
-            }
-          });
+      change(() -> {
+        for (Map.Entry<Long, NewReplica> one : replicas.entrySet()) {
+          long groupId = one.getKey();
+          Group group = groups.get(groupId);
+          if (group != null && (group.selfId() == 0 || adopted.contains(groupId))) {
+            adopted.add(groupId);
+            writer.putMeta(
+                groupId, MetaSalvage.caughtUp(files, groupId, GroupMeta.created(one.getValue())));
+          }
+        }
+      });
     }
   }
 
@@ -317,11 +315,10 @@ public final class StoreRepair implements AutoCloseable {
    */
   public void commitState(long index) {
     if (hasOldRows && journal.damage() == null && index > 0) {
-      change(
-          () -> {
-            GroupMeta meta = metaOf(stateGroup);
-            writer.putMeta(stateGroup, meta.withCommitIndex(Math.max(index, meta.commitIndex())));
-          });
+      change(() -> {
+        GroupMeta meta = metaOf(stateGroup);
+        writer.putMeta(stateGroup, meta.withCommitIndex(Math.max(index, meta.commitIndex())));
+      });
     }
   }
 
@@ -378,23 +375,22 @@ public final class StoreRepair implements AutoCloseable {
    * because the broker may mend that without a loss.
    */
   private void revive(Set<Long> groupIds, Revival revival) {
-    change(
-        () -> {
-          for (Map.Entry<Long, GroupMeta> group : metaRows().entrySet()) {
-            long groupId = group.getKey();
-            GroupMeta meta = group.getValue();
-            try {
-              if (groupIds.contains(groupId) && !meta.destroyed()) {
-                revival.run(
-                    groupId, new SalvagedLog(files, groupId, meta, checkpointOf(groupId, meta)));
-              }
-            } catch (StoreException e) {
-              if (StoreErrors.damagedTable(e) == 0) {
-                throw e;
-              }
-            }
+    change(() -> {
+      for (Map.Entry<Long, GroupMeta> group : metaRows().entrySet()) {
+        long groupId = group.getKey();
+        GroupMeta meta = group.getValue();
+        try {
+          if (groupIds.contains(groupId) && !meta.destroyed()) {
+            revival.run(
+                groupId, new SalvagedLog(files, groupId, meta, checkpointOf(groupId, meta)));
           }
-        });
+        } catch (StoreException e) {
+          if (StoreErrors.damagedTable(e) == 0) {
+            throw e;
+          }
+        }
+      }
+    });
   }
 
   /**

@@ -95,10 +95,9 @@ final class StoreSalvage {
     metaRows = meta.rows();
     manifest.writeWithout(
         manifest.tables().stream()
-            .filter(
-                table ->
-                    table.family() == RocksFiles.META
-                        || Files.notExists(manifest.pathOf(table.number())))
+            .filter(table ->
+                table.family() == RocksFiles.META
+                    || Files.notExists(manifest.pathOf(table.number())))
             .toList());
     return meta;
   }

@@ -45,7 +45,7 @@ final class TableBlocks {
 
   List<Block> index() throws IOException {
     ByteBuffer places = footerPlaces();
-    long unused = Varints.get(places) + Varints.get(places);
+    long _ = Varints.get(places) + Varints.get(places);
     ByteBuffer index = rowsAt(places);
     List<Block> blocks = new ArrayList<>();
     while (index.hasRemaining()) {

@@ -279,11 +279,11 @@ final class TableFile {
     try {
       byte[] row = RoundRecord.bytes(value.duplicate());
       if (family == RocksFiles.META && Keys.isGroup(key)) {
-        var unused = GroupMeta.decode(row, Keys.groupOfMeta(key));
+        var _ = GroupMeta.decode(row, Keys.groupOfMeta(key));
       } else if (family == RocksFiles.STATE && key.length == Keys.GROUP_BYTES) {
-        var unused = CheckpointCodec.decode(Keys.groupOfEntry(key), row);
+        var _ = CheckpointCodec.decode(Keys.groupOfEntry(key), row);
       } else if (family == RocksFiles.HEADERS && key.length == Keys.ENTRY_KEY_BYTES) {
-        var unused = HeaderCodec.getRow(row, Keys.groupOfEntry(key), Keys.indexOfEntry(key));
+        var _ = HeaderCodec.getRow(row, Keys.groupOfEntry(key), Keys.indexOfEntry(key));
         // A header with a place is not proven, because the checksum does not cover the place.
         return HeaderCodec.placeInHeader(row) == null;
       } else {

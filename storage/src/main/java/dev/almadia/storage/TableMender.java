@@ -162,12 +162,11 @@ final class TableMender {
       LostRows lost = new LostRows(files, table, rows, running, budgets.apply(table.size()));
       List<TableFile.Gap> gaps =
           TableFile.of(files, table)
-              .<RocksDBException>scan(
-                  (key, value) -> {
-                    if (!lost.isTrimmed(key)) {
-                      rows.keep(key, value);
-                    }
-                  });
+              .<RocksDBException>scan((key, value) -> {
+                if (!lost.isTrimmed(key)) {
+                  rows.keep(key, value);
+                }
+              });
       try {
         return lost.replace(gaps);
       } finally {
@@ -189,16 +188,14 @@ final class TableMender {
     TableFile file = new TableFile(path, family, Keys.entry(0, 0), Keys.entry(Long.MAX_VALUE, 0));
     try (MendedRows rows = new MendedRows(files, number, family, options)) {
       List<TableFile.Gap> gaps =
-          file.<RocksDBException>scan(
-              (key, value) -> {
-                if (value != null
-                    && holes.stream()
-                        .anyMatch(
-                            hole -> hole.holds(Keys.groupOfEntry(key), Keys.indexOfEntry(key)))
-                    && HeaderCodec.belongsTo(value, files.get(RocksFiles.HEADERS, key))) {
-                  rows.put(key, value);
-                }
-              });
+          file.<RocksDBException>scan((key, value) -> {
+            if (value != null
+                && holes.stream()
+                    .anyMatch(hole -> hole.holds(Keys.groupOfEntry(key), Keys.indexOfEntry(key)))
+                && HeaderCodec.belongsTo(value, files.get(RocksFiles.HEADERS, key))) {
+              rows.put(key, value);
+            }
+          });
       rows.flush();
       LOG.info("{} was read again, because a read error has passed", path);
       return holes.stream()

@@ -61,14 +61,11 @@ final class TableWatch {
   static void checkSizes(RocksFiles files) {
     files
         .tables()
-        .forEach(
-            (number, table) -> {
-              if (!RocksFiles.isWhole(table)) {
-                files
-                    .damage()
-                    .suspect(number, RocksFiles.pathOf(table) + " is missing or cut short");
-              }
-            });
+        .forEach((number, table) -> {
+          if (!RocksFiles.isWhole(table)) {
+            files.damage().suspect(number, RocksFiles.pathOf(table) + " is missing or cut short");
+          }
+        });
   }
 
   /** Call it about once a second. It reads nothing while there is no damage. */
@@ -93,7 +90,7 @@ final class TableWatch {
           && hole.unreadPosition() >= 0
           && DeviceBytes.isReadable(
               DamagedTables.setAsidePath(directory, hole.table()), hole.unreadPosition())) {
-        boolean unused = maybeMakeDue(hole.table());
+        boolean _ = maybeMakeDue(hole.table());
       }
     }
     if (!left.equals(files.holes())) {
@@ -128,12 +125,11 @@ final class TableWatch {
       suspects.forEach(files.damage()::suspect);
       return;
     }
-    suspects.forEach(
-        (number, cause) -> {
-          if (maybeMakeDue(number)) {
-            LOG.error("table file {} is damaged: {}", DamagedTable.nameOf(number), cause);
-          }
-        });
+    suspects.forEach((number, cause) -> {
+      if (maybeMakeDue(number)) {
+        LOG.error("table file {} is damaged: {}", DamagedTable.nameOf(number), cause);
+      }
+    });
   }
 
   /**

@@ -74,40 +74,38 @@ final class TrimmedFileRemover {
     Map<ColumnFamilyHandle, List<byte[]>> ranges = new LinkedHashMap<>();
     Map<Long, Long> trimmed = new LinkedHashMap<>();
     long dueNanos = System.nanoTime();
-    pending.forEach(
-        (groupId, endIndex) -> {
-          GroupState state = states.get(groupId);
-          if (state == null) {
-            // A destroyed group's files are deleted without pauses, because after a crash no later
-            // trim would free them.
-            pace.hurry(dueNanos);
-          } else if (state.firstIndex() >= endIndex) {
-            trimmed.put(groupId, endIndex);
-          }
-          // A group without a state is destroyed. One with a lower start has begun anew since.
-          if (state == null || state.firstIndex() >= endIndex) {
-            List<byte[]> range = List.of(Keys.entry(groupId, 0), Keys.entry(groupId, endIndex));
-            for (ColumnFamilyHandle family : List.of(files.log(groupId), files.headers())) {
-              ranges.computeIfAbsent(family, of -> new ArrayList<>()).addAll(range);
-            }
-          }
-        });
+    pending.forEach((groupId, endIndex) -> {
+      GroupState state = states.get(groupId);
+      if (state == null) {
+        // A destroyed group's files are deleted without pauses, because after a crash no later
+        // trim would free them.
+        pace.hurry(dueNanos);
+      } else if (state.firstIndex() >= endIndex) {
+        trimmed.put(groupId, endIndex);
+      }
+      // A group without a state is destroyed. One with a lower start has begun anew since.
+      if (state == null || state.firstIndex() >= endIndex) {
+        List<byte[]> range = List.of(Keys.entry(groupId, 0), Keys.entry(groupId, endIndex));
+        for (ColumnFamilyHandle family : List.of(files.log(groupId), files.headers())) {
+          ranges.computeIfAbsent(family, of -> new ArrayList<>()).addAll(range);
+        }
+      }
+    });
     Map<Long, Long> endIndexes = Map.copyOf(pending);
     pending.clear();
-    work.add(
-        () -> {
-          try {
-            for (Map.Entry<Long, Long> log : trimmed.entrySet()) {
-              removeInSteps(log.getKey(), log.getValue(), dueNanos);
-            }
-            remove(ranges);
-          } catch (RocksDBException e) {
-            if (!FullDisk.isCause(e)) {
-              throw e;
-            }
-            postponed.add(endIndexes);
-          }
-        });
+    work.add(() -> {
+      try {
+        for (Map.Entry<Long, Long> log : trimmed.entrySet()) {
+          removeInSteps(log.getKey(), log.getValue(), dueNanos);
+        }
+        remove(ranges);
+      } catch (RocksDBException e) {
+        if (!FullDisk.isCause(e)) {
+          throw e;
+        }
+        postponed.add(endIndexes);
+      }
+    });
   }
 
   /** Removes a long trim's files in steps with pauses. A short one is left to {@link #remove}. */

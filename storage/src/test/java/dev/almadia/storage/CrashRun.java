@@ -42,11 +42,10 @@ public record CrashRun(long seed, int startedRound, int doneRound, String finger
         };
     new CrashScript(temp.resolve("count" + seed), counter, seed, line -> {}).run();
     Map<String, Integer> found = new TreeMap<>();
-    counts.forEach(
-        (step, count) -> {
-          found.put(step + " before", count[0]);
-          found.put(step + " after", count[1]);
-        });
+    counts.forEach((step, count) -> {
+      found.put(step + " before", count[0]);
+      found.put(step + " after", count[1]);
+    });
     return found;
   }
 

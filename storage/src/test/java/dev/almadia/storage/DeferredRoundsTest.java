@@ -99,18 +99,15 @@ class DeferredRoundsTest {
   @Test
   void aReaderNeverJoinsDeferredEntriesToThoseThatReplacedThem() {
     var writer =
-        CompletableFuture.runAsync(
-            () -> {
-              for (long term = 2; term < 3_000; term++) {
-                store.write(
-                    unsynced(
-                        new GroupWrite(1, null, false, null, 3, entries(1, term, 3, 5, 10), 0)));
-                store.write(unsynced(append(1, entries(1, term, 6, 6, 10))));
-                store.write(
-                    unsynced(
-                        new GroupWrite(1, null, false, null, 3, entries(1, ++term, 3, 6, 10), 0)));
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (long term = 2; term < 3_000; term++) {
+            store.write(
+                unsynced(new GroupWrite(1, null, false, null, 3, entries(1, term, 3, 5, 10), 0)));
+            store.write(unsynced(append(1, entries(1, term, 6, 6, 10))));
+            store.write(
+                unsynced(new GroupWrite(1, null, false, null, 3, entries(1, ++term, 3, 6, 10), 0)));
+          }
+        });
 
     do {
       assertThat(store.read(1, 3, 6, Long.MAX_VALUE).stream().map(Entry::term).distinct())

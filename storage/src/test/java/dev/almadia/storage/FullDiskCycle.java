@@ -42,14 +42,13 @@ public final class FullDiskCycle {
 
       store.write(TestLog.synced(TestLog.destroy(LARGE_GROUP)));
 
-      Waiting.until(
-          () -> {
-            store.makeRoom();
-            if (store.wantsSync()) {
-              store.write(TestLog.synced());
-            }
-            return store.freeBytes() > ENTRIES * ENTRY_BYTES;
-          });
+      Waiting.until(() -> {
+        store.makeRoom();
+        if (store.wantsSync()) {
+          store.write(TestLog.synced());
+        }
+        return store.freeBytes() > ENTRIES * ENTRY_BYTES;
+      });
       for (int index = ENTRIES + 2; index < 2 * ENTRIES; index++) {
         store.write(append(SMALL_GROUP, index, ENTRY_BYTES / 2));
       }

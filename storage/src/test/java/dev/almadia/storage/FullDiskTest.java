@@ -19,13 +19,12 @@ class FullDiskTest {
     AtomicInteger tries = new AtomicInteger();
     SpaceWaiter waiter = new SpaceWaiter();
 
-    waiter.retry(
-        () -> {
-          assertThat(waiter.isWaiting()).isEqualTo(tries.get() > 0);
-          if (tries.incrementAndGet() == 1) {
-            throw new UncheckedIOException(new IOException(NO_SPACE));
-          }
-        });
+    waiter.retry(() -> {
+      assertThat(waiter.isWaiting()).isEqualTo(tries.get() > 0);
+      if (tries.incrementAndGet() == 1) {
+        throw new UncheckedIOException(new IOException(NO_SPACE));
+      }
+    });
 
     assertThat(tries).hasValue(2);
     assertThat(waiter.isWaiting()).isFalse();
@@ -36,13 +35,11 @@ class FullDiskTest {
     IOException failure = new SyncFailedException(NO_SPACE);
     failure.initCause(new IOException(NO_SPACE));
 
-    assertThatThrownBy(
-            () ->
-                new SpaceWaiter()
-                    .retry(
-                        () -> {
-                          throw failure;
-                        }))
+    assertThatThrownBy(() ->
+            new SpaceWaiter()
+                .retry(() -> {
+                  throw failure;
+                }))
         .isSameAs(failure);
     assertThat(FullDisk.isCause(new RocksDBException("While fdatasync: " + NO_SPACE))).isFalse();
     assertThat(FullDisk.isCause(new RocksDBException("While appending to " + NO_SPACE))).isTrue();

@@ -79,7 +79,7 @@ class JournalNamesTest {
   @Test
   void namesAreTheSameOnAnArabicSystem() {
     Locale before = Locale.getDefault();
-    Locale.setDefault(new Locale("ar", "EG"));
+    Locale.setDefault(Locale.of("ar", "EG"));
     try {
       assertThat(new JournalFile(journal, 17).path()).hasFileName("00000017.journal");
       assertAllEntriesAreThere();

@@ -21,13 +21,12 @@ class KeptFilesTest {
   private final List<FileChannel> opened = new ArrayList<>();
   private Runnable afterOpen = () -> {};
   private final KeptFiles<String> files =
-      new KeptFiles<>(
-          name -> {
-            FileChannel channel = FileChannel.open(folder.resolve(name));
-            opened.add(channel);
-            afterOpen.run();
-            return channel;
-          });
+      new KeptFiles<>(name -> {
+        FileChannel channel = FileChannel.open(folder.resolve(name));
+        opened.add(channel);
+        afterOpen.run();
+        return channel;
+      });
 
   @AfterEach
   void close() {

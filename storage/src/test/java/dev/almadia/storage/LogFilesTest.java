@@ -99,10 +99,9 @@ class LogFilesTest {
               append(2, entries(2, 1, index, index, PAYLOAD_BYTES / 4), index)));
     }
 
-    Waiting.until(
-        () ->
-            store.files().db().getLiveFilesMetaData().stream()
-                .anyMatch(file -> file.level() > 1 && file.size() >= OPTIONS.fileBytes() / 4));
+    Waiting.until(() ->
+        store.files().db().getLiveFilesMetaData().stream()
+            .anyMatch(file -> file.level() > 1 && file.size() >= OPTIONS.fileBytes() / 4));
     assertThat(store.read(2, 1, 2 * ROUNDS, Long.MAX_VALUE)).hasSize(2 * ROUNDS);
   }
 

@@ -202,13 +202,11 @@ class MendingModelTest {
       store.write(synced());
       check(store);
       if (!mayLackEntries) {
-        logs.forEach(
-            log ->
-                assertThat(
-                        store.read(
-                            log.id, log.entries.firstKey(), log.last().index(), Long.MAX_VALUE))
-                    .as("group %d after %s", log.id, story)
-                    .hasSize(log.entries.size()));
+        logs.forEach(log ->
+            assertThat(
+                    store.read(log.id, log.entries.firstKey(), log.last().index(), Long.MAX_VALUE))
+                .as("group %d after %s", log.id, story)
+                .hasSize(log.entries.size()));
       }
     }
   }

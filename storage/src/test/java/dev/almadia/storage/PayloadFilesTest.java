@@ -92,11 +92,10 @@ class PayloadFilesTest {
   }
 
   private void awaitStep() {
-    Waiting.until(
-        () -> {
-          store.payloads().collect();
-          return store.payloads().wantsSync();
-        });
+    Waiting.until(() -> {
+      store.payloads().collect();
+      return store.payloads().wantsSync();
+    });
   }
 
   private List<Path> payloadFiles() throws IOException {
@@ -364,12 +363,11 @@ class PayloadFilesTest {
     int before = payloadFiles().size();
     AtomicBoolean isDone = new AtomicBoolean();
     CompletableFuture<Void> reader =
-        CompletableFuture.runAsync(
-            () -> {
-              while (!isDone.get()) {
-                assertHolds(2, 1, 1, ENTRIES);
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (!isDone.get()) {
+            assertHolds(2, 1, 1, ENTRIES);
+          }
+        });
     store.write(synced(destroy(1)));
     collect();
     isDone.set(true);

@@ -39,12 +39,11 @@ final class PayloadWork {
   }
 
   private static void finishRun(RocksLogStore store) {
-    Waiting.until(
-        () -> {
-          if (store.payloads().wantsSync()) {
-            store.write(TestLog.synced());
-          }
-          return store.payloads().isIdle();
-        });
+    Waiting.until(() -> {
+      if (store.payloads().wantsSync()) {
+        store.write(TestLog.synced());
+      }
+      return store.payloads().isIdle();
+    });
   }
 }

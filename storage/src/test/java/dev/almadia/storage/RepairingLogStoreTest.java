@@ -115,11 +115,10 @@ class RepairingLogStoreTest {
 
   /** Merges run beside the writer, which hears of their failure only in a write. */
   private void writeUntil(Callable<Boolean> condition) {
-    Waiting.until(
-        () -> {
-          appendTo(3, 10);
-          return condition.call();
-        });
+    Waiting.until(() -> {
+      appendTo(3, 10);
+      return condition.call();
+    });
   }
 
   private void reopen() {

@@ -157,13 +157,12 @@ public final class RocksUnderTest implements StoreUnderTest {
       byte[] before = sameFile ? syncedContent : new byte[content.length];
       Image.append(torn, before, cut);
     }
-    forgotten.forEach(
-        (name, onDisk) -> {
-          Stream.of(name, name.replace(".journal", ".payloads"))
-              .map(torn::resolveSibling)
-              .filter(Files::exists)
-              .forEach(file -> Image.forget(file, onDisk));
-        });
+    forgotten.forEach((name, onDisk) -> {
+      Stream.of(name, name.replace(".journal", ".payloads"))
+          .map(torn::resolveSibling)
+          .filter(Files::exists)
+          .forEach(file -> Image.forget(file, onDisk));
+    });
     forgotten.clear();
   }
 }

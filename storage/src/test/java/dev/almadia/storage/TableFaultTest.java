@@ -212,12 +212,11 @@ class TableFaultTest {
   @Test
   void damagedMetaIsNamed() throws RocksDBException {
     Path live =
-        changed(
-            (files, options) -> {
-              byte[] value = files.db().get(files.meta(), Keys.group(2));
-              value[5] ^= 1;
-              files.db().put(files.meta(), options, Keys.group(2), value);
-            });
+        changed((files, options) -> {
+          byte[] value = files.db().get(files.meta(), Keys.group(2));
+          value[5] ^= 1;
+          files.db().put(files.meta(), options, Keys.group(2), value);
+        });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       assertThat(groups(store).get(2L).damage()).contains("checksum");
       assertThat(groups(store).get(3L).damage()).isNull();
@@ -316,13 +315,12 @@ class TableFaultTest {
   @Test
   void holeIsDamageNotAbsence() throws RocksDBException {
     Path live =
-        changed(
-            (files, options) -> {
-              files.db().delete(files.log(1), options, Keys.entry(1, 10));
-              files.db().delete(files.headers(), options, Keys.entry(2, 20));
-              files.db().delete(files.log(2), options, Keys.entry(2, 20));
-              files.db().delete(files.headers(), options, Keys.entry(3, 40));
-            });
+        changed((files, options) -> {
+          files.db().delete(files.log(1), options, Keys.entry(1, 10));
+          files.db().delete(files.headers(), options, Keys.entry(2, 20));
+          files.db().delete(files.log(2), options, Keys.entry(2, 20));
+          files.db().delete(files.headers(), options, Keys.entry(3, 40));
+        });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       assertCorrupt(() -> store.read(1, 10, 10, 1), "group 1", "index 10", "missing");
       assertThat(store.read(1, 9, 11, 999)).hasSize(1);
@@ -338,13 +336,12 @@ class TableFaultTest {
   @Test
   void missingCommittedTailIsDamage() throws RocksDBException {
     Path live =
-        changed(
-            (files, options) -> {
-              for (long index = 25; index <= 40; index++) {
-                files.db().delete(files.log(1), options, Keys.entry(1, index));
-                files.db().delete(files.headers(), options, Keys.entry(1, index));
-              }
-            });
+        changed((files, options) -> {
+          for (long index = 25; index <= 40; index++) {
+            files.db().delete(files.log(1), options, Keys.entry(1, index));
+            files.db().delete(files.headers(), options, Keys.entry(1, index));
+          }
+        });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       assertThat(groups(store).get(1L).damage()).contains("index 25", "committed up to 30");
     }
@@ -353,13 +350,12 @@ class TableFaultTest {
   @Test
   void entryAtTheWrongPlaceIsSeen() throws RocksDBException {
     Path live =
-        changed(
-            (files, options) -> {
-              byte[] other = files.db().get(files.log(1), Keys.entry(1, 10));
-              files.db().put(files.log(1), options, Keys.entry(1, 11), other);
-              byte[] header = files.db().get(files.headers(), Keys.entry(1, 10));
-              files.db().put(files.headers(), options, Keys.entry(2, 10), header);
-            });
+        changed((files, options) -> {
+          byte[] other = files.db().get(files.log(1), Keys.entry(1, 10));
+          files.db().put(files.log(1), options, Keys.entry(1, 11), other);
+          byte[] header = files.db().get(files.headers(), Keys.entry(1, 10));
+          files.db().put(files.headers(), options, Keys.entry(2, 10), header);
+        });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       assertCorrupt(() -> store.read(1, 11, 11, 1), "group 1", "index 11", "checksum");
       assertThat(store.header(2, 10)).isEqualTo(TestLog.entry(2, 1, 10, 50).header());
@@ -393,19 +389,18 @@ class TableFaultTest {
   /** Group 1 with a checkpoint and its whole log, group 2 cut; both rows of state changed so. */
   private Map<Long, RestoredGroup> withCheckpoints(RowChange change) throws RocksDBException {
     Path live =
-        changed(
-            (files, options) -> {
-              for (long group = 1; group <= 2; group++) {
-                Checkpoint checkpoint = new Checkpoint(new EntryId(1, 20), new byte[30]);
-                byte[] row = CheckpointCodec.encode(group, checkpoint);
-                files.db().put(files.state(), options, Keys.state(group), row);
-              }
-              byte[] meta = files.db().get(files.meta(), Keys.group(2));
-              LogStart start = new LogStart(new EntryId(1, 20), 20, 20_000);
-              GroupMeta cut = GroupMeta.decode(meta, 2).withStart(start);
-              files.db().put(files.meta(), options, Keys.group(2), cut.encode(2));
-              change.apply(files, options);
-            });
+        changed((files, options) -> {
+          for (long group = 1; group <= 2; group++) {
+            Checkpoint checkpoint = new Checkpoint(new EntryId(1, 20), new byte[30]);
+            byte[] row = CheckpointCodec.encode(group, checkpoint);
+            files.db().put(files.state(), options, Keys.state(group), row);
+          }
+          byte[] meta = files.db().get(files.meta(), Keys.group(2));
+          LogStart start = new LogStart(new EntryId(1, 20), 20, 20_000);
+          GroupMeta cut = GroupMeta.decode(meta, 2).withStart(start);
+          files.db().put(files.meta(), options, Keys.group(2), cut.encode(2));
+          change.apply(files, options);
+        });
     try (RocksLogStore store = RocksLogStore.open(live, StoreOptions.small())) {
       return groups(store);
     }
@@ -424,14 +419,13 @@ class TableFaultTest {
   void aDamagedCheckpointIsReplacedByTheEntriesOrDamagesTheGroupWhereThoseAreCut()
       throws RocksDBException {
     Map<Long, RestoredGroup> groups =
-        withCheckpoints(
-            (files, options) -> {
-              for (long group = 1; group <= 2; group++) {
-                byte[] row = files.db().get(files.state(), Keys.state(group));
-                row[25] ^= 4;
-                files.db().put(files.state(), options, Keys.state(group), row);
-              }
-            });
+        withCheckpoints((files, options) -> {
+          for (long group = 1; group <= 2; group++) {
+            byte[] row = files.db().get(files.state(), Keys.state(group));
+            row[25] ^= 4;
+            files.db().put(files.state(), options, Keys.state(group), row);
+          }
+        });
 
     assertThat(groups.get(1L).damage()).isNull();
     assertThat(groups.get(1L).log().checkpoint()).isNull();
@@ -442,12 +436,11 @@ class TableFaultTest {
   @Test
   void aCheckpointThatIsMissingOrAtTheWrongKeyIsNeverTakenForNoState() throws RocksDBException {
     Map<Long, RestoredGroup> groups =
-        withCheckpoints(
-            (files, options) -> {
-              byte[] other = files.db().get(files.state(), Keys.state(2));
-              files.db().put(files.state(), options, Keys.state(1), other);
-              files.db().delete(files.state(), options, Keys.state(2));
-            });
+        withCheckpoints((files, options) -> {
+          byte[] other = files.db().get(files.state(), Keys.state(2));
+          files.db().put(files.state(), options, Keys.state(1), other);
+          files.db().delete(files.state(), options, Keys.state(2));
+        });
 
     assertThat(groups.get(1L).log().checkpoint()).isNull();
     assertThat(groups.get(2L).damage()).contains("group 2", "there is no checkpoint of them");

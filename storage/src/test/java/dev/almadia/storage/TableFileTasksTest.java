@@ -14,11 +14,10 @@ class TableFileTasksTest {
   void anErrorInATaskIsReportedAndLaterTasksStillRun() {
     List<Thread> threads = new CopyOnWriteArrayList<>();
     try (TableFileTasks tasks = new TableFileTasks()) {
-      tasks.add(
-          () -> {
-            threads.add(Thread.currentThread());
-            throw new OutOfMemoryError("unable to create native thread");
-          });
+      tasks.add(() -> {
+        threads.add(Thread.currentThread());
+        throw new OutOfMemoryError("unable to create native thread");
+      });
       tasks.finish();
       tasks.add(() -> threads.add(Thread.currentThread()));
       tasks.finish();

@@ -53,11 +53,10 @@ class TableMenderTest {
 
   enum Harm {
     BIT(file -> Image.flip(file, 20)),
-    TWO_BITS(
-        file -> {
-          Image.flip(file, 20);
-          Image.flip(file, 21);
-        }),
+    TWO_BITS(file -> {
+      Image.flip(file, 20);
+      Image.flip(file, 21);
+    }),
     ZEROS(file -> Image.blank(file, 0, 64)),
     FOOTER(file -> Image.flip(file, Image.size(file) - 3)),
     PROPERTIES(file -> Image.flip(file, Image.size(file) - 500)),
@@ -163,13 +162,12 @@ class TableMenderTest {
   private List<String> logs(List<RestoredGroup> groups) {
     assertThat(groups).extracting(RestoredGroup::damage).containsOnlyNulls();
     return groups.stream()
-        .map(
-            group ->
-                store.opened().states().get(group.groupId())
-                    + " "
-                    + store.read(group.groupId(), 3, 999, Long.MAX_VALUE).stream()
-                        .map(Entry::header)
-                        .toList())
+        .map(group ->
+            store.opened().states().get(group.groupId())
+                + " "
+                + store.read(group.groupId(), 3, 999, Long.MAX_VALUE).stream()
+                    .map(Entry::header)
+                    .toList())
         .toList();
   }
 
@@ -242,12 +240,11 @@ class TableMenderTest {
     Path table = newestTable(family);
 
     List<RestoredGroup> groups =
-        restart(
-            () -> {
-              harm.action.accept(table);
-              mendWithin(directory, budgetRows, table);
-              assertThat(DamagedTables.read(directory)).isEmpty();
-            });
+        restart(() -> {
+          harm.action.accept(table);
+          mendWithin(directory, budgetRows, table);
+          assertThat(DamagedTables.read(directory)).isEmpty();
+        });
 
     assertThat(logs(groups)).isEqualTo(before);
   }
@@ -256,11 +253,10 @@ class TableMenderTest {
   void aStartDoesNotSpendTheBudgetOfACostlyFileAgain() {
     Path table = newestTable(RocksFiles.SHARES);
 
-    restart(
-        () -> {
-          Harm.ZEROS.action.accept(table);
-          mendWithin(directory, 0, table);
-        });
+    restart(() -> {
+      Harm.ZEROS.action.accept(table);
+      mendWithin(directory, 0, table);
+    });
     scrubAndMend();
 
     assertThat(store.lastingDamage()).isEqualTo(table.getFileName().toString());
@@ -414,12 +410,10 @@ class TableMenderTest {
     scrubAndMend();
     Hole hole = DamagedTables.holes(directory).get(0);
 
-    restart(
-        () -> {
-          DamagedTables.keepHoles(
-              directory, List.of(new Hole(hole.table(), position, hole.entries())));
-          Image.flip(DamagedTables.setAsidePath(directory, hole.table()), position);
-        });
+    restart(() -> {
+      DamagedTables.keepHoles(directory, List.of(new Hole(hole.table(), position, hole.entries())));
+      Image.flip(DamagedTables.setAsidePath(directory, hole.table()), position);
+    });
     store.lookNow();
     store.write(synced());
 

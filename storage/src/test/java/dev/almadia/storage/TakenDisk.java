@@ -48,12 +48,11 @@ public final class TakenDisk {
       free.run();
 
       blocked.join();
-      Waiting.until(
-          () -> {
-            // Also refused writes must not keep RocksDB from resuming.
-            store.write(TestLog.unsynced());
-            return store.freeBytes() > 0;
-          });
+      Waiting.until(() -> {
+        // Also refused writes must not keep RocksDB from resuming.
+        store.write(TestLog.unsynced());
+        return store.freeBytes() > 0;
+      });
       store.write(nextRound());
       assertHasAll(store);
 

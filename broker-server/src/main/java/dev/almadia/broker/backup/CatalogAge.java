@@ -38,10 +38,9 @@ final class CatalogAge {
       lackingSinceNanos = isComplete ? nowNanos : lackingSinceNanos;
       isComplete =
           image.partitionsByRaftGroup().values().stream()
-              .allMatch(
-                  placed ->
-                      !TopicTiering.isOn(placed.topic().config())
-                          || named.contains(placed.partition().raftGroupId()));
+              .allMatch(placed ->
+                  !TopicTiering.isOn(placed.topic().config())
+                      || named.contains(placed.partition().raftGroupId()));
     }
     return isComplete
         ? 0

@@ -158,24 +158,22 @@ final class CatalogContent {
     CompletableFuture<?> reading =
         groups
             .readAll(0, null)
-            .thenCompose(
-                all ->
-                    Async.inTurn(
-                        broker,
-                        all.stream()
-                            .flatMap(one -> one.getGroupsList().stream())
-                            .map(GroupRecord::getGroup)
-                            .sorted()
-                            .toList(),
-                        name ->
-                            groups
-                                .read(name, null)
-                                .thenAccept(
-                                    read ->
-                                        read.getGroupsList().stream()
-                                            .map(CatalogContent::offsetsOf)
-                                            .filter(group -> group.getOffsetsCount() > 0)
-                                            .forEach(found::add))));
+            .thenCompose(all ->
+                Async.inTurn(
+                    broker,
+                    all.stream()
+                        .flatMap(one -> one.getGroupsList().stream())
+                        .map(GroupRecord::getGroup)
+                        .sorted()
+                        .toList(),
+                    name ->
+                        groups
+                            .read(name, null)
+                            .thenAccept(read ->
+                                read.getGroupsList().stream()
+                                    .map(CatalogContent::offsetsOf)
+                                    .filter(group -> group.getOffsetsCount() > 0)
+                                    .forEach(found::add))));
     return Async.orElse(reading.thenApply(ok -> found.build()), before);
   }
 
@@ -183,13 +181,12 @@ final class CatalogContent {
     CatalogGroup.Builder saved = CatalogGroup.newBuilder().setGroup(group.getGroup());
     group.getPartitionsList().stream()
         .filter(PartitionRecord::hasCommittedOffset)
-        .forEach(
-            one ->
-                saved
-                    .addOffsetsBuilder()
-                    .setSource(one.getSource())
-                    .setOffset(one.getCommittedOffset())
-                    .setNote(one.getNote()));
+        .forEach(one ->
+            saved
+                .addOffsetsBuilder()
+                .setSource(one.getSource())
+                .setOffset(one.getCommittedOffset())
+                .setNote(one.getNote()));
     return saved.build();
   }
 }

@@ -111,15 +111,12 @@ final class CatalogShelf {
                       .toList(),
                   hasRegistries ? Documents.list(store, keys.registries()) : List.of());
             })
-        .thenCompose(
-            listing ->
-                confirmLeadership()
-                    .thenCompose(
-                        ok ->
-                            bucket.call(
-                                Lane.UPKEEP,
-                                store ->
-                                    sort(store, listing, Sets.union(trustedBefore, trusted)))));
+        .thenCompose(listing ->
+            confirmLeadership()
+                .thenCompose(ok ->
+                    bucket.call(
+                        Lane.UPKEEP,
+                        store -> sort(store, listing, Sets.union(trustedBefore, trusted)))));
   }
 
   /**
@@ -129,15 +126,13 @@ final class CatalogShelf {
   private CompletableFuture<Ok> confirmLeadership() {
     return broker
         .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
-        .thenApply(
-            ok -> {
-              GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
-              if (view == null || !view.leadsIn(term)) {
-                throw new BrokerException(
-                    LeaderReads.noLeader(broker, MetadataImage.METADATA_GROUP));
-              }
-              return ok;
-            });
+        .thenApply(ok -> {
+          GroupView view = broker.raft().view(MetadataImage.METADATA_GROUP);
+          if (view == null || !view.leadsIn(term)) {
+            throw new BrokerException(LeaderReads.noLeader(broker, MetadataImage.METADATA_GROUP));
+          }
+          return ok;
+        });
   }
 
   private Found sort(ObjectStore store, Listing listing, Set<String> known) {
@@ -177,13 +172,12 @@ final class CatalogShelf {
     Catalog catalog = Documents.read(store, document, Catalog.parser());
     return catalog != null
         && catalog.getTopicsList().stream()
-            .anyMatch(
-                topic -> {
-                  PartitionOfTopic placed = image.partitionOf(topic.getGroupIds(0));
-                  return placed == null
-                      ? !image.isDeletedHere(topic.getGroupIds(0))
-                      : !placed.topic().name().equals(topic.getTopic().getTopic());
-                });
+            .anyMatch(topic -> {
+              PartitionOfTopic placed = image.partitionOf(topic.getGroupIds(0));
+              return placed == null
+                  ? !image.isDeletedHere(topic.getGroupIds(0))
+                  : !placed.topic().name().equals(topic.getTopic().getTopic());
+            });
   }
 
   private static boolean mayHaveObjects(long raftGroupId, MetadataImage image) {
@@ -220,10 +214,8 @@ final class CatalogShelf {
             .filter(catalog -> catalog.writtenMs() <= oldMs)
             .toList();
     return deleteOwn(old)
-        .thenCompose(
-            ok ->
-                remove(
-                    removalOf(deleted), isOnlyHistory, sources::recent, bucket.references()::read));
+        .thenCompose(ok ->
+            remove(removalOf(deleted), isOnlyHistory, sources::recent, bucket.references()::read));
   }
 
   private CompletableFuture<Ok> deleteOwn(List<Document> catalogs) {
@@ -232,30 +224,27 @@ final class CatalogShelf {
     }
     return bucket
         .run(Lane.SWEEPS, store -> catalogs.forEach(catalog -> Documents.delete(store, catalog)))
-        .thenApply(
-            ok -> {
-              // They are forgotten only now, when the marker has shown that the right store
-              // deleted them.
-              catalogs.forEach(catalog -> trusted.remove(catalog.key()));
-              return ok;
-            });
+        .thenApply(ok -> {
+          // They are forgotten only now, when the marker has shown that the right store
+          // deleted them.
+          catalogs.forEach(catalog -> trusted.remove(catalog.key()));
+          return ok;
+        });
   }
 
   /** Deletes the catalogs and folders of other histories, as an operator has decided. */
   CompletableFuture<DiscardObjectsResponse> discard() {
     return inspect()
-        .thenCompose(
-            found -> {
-              FolderRemoval removal = removalOf(found.foreignFolders());
-              return remove(removal, () -> true, sources::now, bucket.references()::readNow)
-                  .thenCompose(ok -> bucket.run(Lane.SWEEPS, store -> deleteForeign(store, found)))
-                  .thenApply(
-                      ok ->
-                          DiscardObjectsResponse.newBuilder()
-                              .setDiscarded(found.foreignCount() - removal.kept())
-                              .setKept(removal.kept())
-                              .build());
-            });
+        .thenCompose(found -> {
+          FolderRemoval removal = removalOf(found.foreignFolders());
+          return remove(removal, () -> true, sources::now, bucket.references()::readNow)
+              .thenCompose(ok -> bucket.run(Lane.SWEEPS, store -> deleteForeign(store, found)))
+              .thenApply(ok ->
+                  DiscardObjectsResponse.newBuilder()
+                      .setDiscarded(found.foreignCount() - removal.kept())
+                      .setKept(removal.kept())
+                      .build());
+        });
   }
 
   private static void deleteForeign(ObjectStore store, Found found) {
@@ -285,9 +274,8 @@ final class CatalogShelf {
     }
     return confirmLeadership()
         .thenCompose(ok -> listedSources.get())
-        .thenCompose(
-            listed ->
-                bucket.run(Lane.SWEEPS, store -> removal.step(store, needed.apply(store, listed))))
+        .thenCompose(listed ->
+            bucket.run(Lane.SWEEPS, store -> removal.step(store, needed.apply(store, listed))))
         .thenCompose(ok -> remove(removal, mayGoOn, listedSources, needed));
   }
 }

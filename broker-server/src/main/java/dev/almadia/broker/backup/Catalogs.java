@@ -93,11 +93,10 @@ public final class Catalogs {
         ? Async.refused(LeaderReads.noLeader(broker, MetadataImage.METADATA_GROUP))
         : term.shelf
             .discard()
-            .thenApply(
-                response -> {
-                  term.foreignCount = response.getKept();
-                  return response;
-                });
+            .thenApply(response -> {
+              term.foreignCount = response.getKept();
+              return response;
+            });
   }
 
   /**
@@ -199,16 +198,15 @@ public final class Catalogs {
     private CompletableFuture<Ok> startIfMarked(MetadataImage image) {
       return bucket
           .callUnchecked(Lane.UPKEEP, store -> StoreMarker.isIn(store, keys))
-          .thenCompose(
-              isMarked -> {
-                if (isMarked) {
-                  return inspect();
-                }
-                revision = image.revision();
-                offsetsDue = broker.deadlineAfter(config.catalogMs());
-                inspectionDue = offsetsDue;
-                return CompletableFuture.completedFuture(Ok.OK);
-              });
+          .thenCompose(isMarked -> {
+            if (isMarked) {
+              return inspect();
+            }
+            revision = image.revision();
+            offsetsDue = broker.deadlineAfter(config.catalogMs());
+            inspectionDue = offsetsDue;
+            return CompletableFuture.completedFuture(Ok.OK);
+          });
     }
 
     private static boolean hasTieredTopic(MetadataImage image) {
@@ -221,18 +219,16 @@ public final class Catalogs {
       int losses = bucket.markerLosses();
       return shelf
           .inspect()
-          .thenCompose(
-              found ->
-                  bucket
-                      .call(Lane.UPKEEP, store -> newestIntact(store, found.own()))
-                      .thenCompose(
-                          newest -> {
-                            take(found, newest);
-                            markerLosses = losses;
-                            inspectionDue = broker.deadlineAfter(config.catalogMs());
-                            registry.inspect(found, newest.catalog());
-                            return save().thenApply(ok -> startSweep(found, newest.catalog()));
-                          }));
+          .thenCompose(found ->
+              bucket
+                  .call(Lane.UPKEEP, store -> newestIntact(store, found.own()))
+                  .thenCompose(newest -> {
+                    take(found, newest);
+                    markerLosses = losses;
+                    inspectionDue = broker.deadlineAfter(config.catalogMs());
+                    registry.inspect(found, newest.catalog());
+                    return save().thenApply(ok -> startSweep(found, newest.catalog()));
+                  }));
     }
 
     /** The newest catalog that can be read, and whether there is no later one that cannot. */
@@ -241,7 +237,7 @@ public final class Catalogs {
     private Newest newestIntact(ObjectStore store, List<Document> own) {
       boolean isLast = true;
       for (Document document : Lists.reverse(own)) {
-        boolean unused = Documents.repair(store, document);
+        boolean _ = Documents.repair(store, document);
         Catalog catalog = Documents.read(store, document, Catalog.parser());
         if (catalog != null) {
           return new Newest(catalog, isLast);
@@ -284,15 +280,14 @@ public final class Catalogs {
               ? content.readOffsets(before)
               : CompletableFuture.completedFuture(before))
           .thenCompose(offsets -> writeIfChanged(before, content.of(image, offsets)))
-          .thenApply(
-              catalog -> {
-                saved = catalog;
-                isDue = false;
-                age.found(catalog);
-                revision = image.revision();
-                offsetsDue = readsOffsets ? broker.deadlineAfter(config.catalogMs()) : offsetsDue;
-                return Ok.OK;
-              });
+          .thenApply(catalog -> {
+            saved = catalog;
+            isDue = false;
+            age.found(catalog);
+            revision = image.revision();
+            offsetsDue = readsOffsets ? broker.deadlineAfter(config.catalogMs()) : offsetsDue;
+            return Ok.OK;
+          });
     }
 
     /** Returns the catalog that counts afterwards. */
@@ -309,16 +304,15 @@ public final class Catalogs {
       long position = ++written;
       return recorded(now, position)
           .thenCompose(catalog -> withRegistry(catalog, changed, position))
-          .thenCompose(
-              catalog -> {
-                String key =
-                    keys.catalog(
-                        number, position, catalog.hasLineage() ? epoch : Lineage.NONE, catalog);
-                shelf.trust(key);
-                return bucket
-                    .run(Lane.UPKEEP, store -> Documents.write(store, key, catalog))
-                    .thenApply(ok -> catalog);
-              });
+          .thenCompose(catalog -> {
+            String key =
+                keys.catalog(
+                    number, position, catalog.hasLineage() ? epoch : Lineage.NONE, catalog);
+            shelf.trust(key);
+            return bucket
+                .run(Lane.UPKEEP, store -> Documents.write(store, key, catalog))
+                .thenApply(ok -> catalog);
+          });
     }
 
     private CompletableFuture<Catalog> withRegistry(

@@ -127,11 +127,10 @@ public final class ClusterRestore {
       RestoreClusterRequest request, Context call) {
     return restores
         .cluster(FIELD, request.getClusterId(), request.getHistory())
-        .thenCompose(
-            cluster ->
-                restores
-                    .read(cluster::catalog)
-                    .thenCompose(catalog -> new Run(request, cluster, catalog, call).run()));
+        .thenCompose(cluster ->
+            restores
+                .read(cluster::catalog)
+                .thenCompose(catalog -> new Run(request, cluster, catalog, call).run()));
   }
 
   /** A topic of the catalog, and how it is restored. */
@@ -171,31 +170,27 @@ public final class ClusterRestore {
           .read(store -> problems.addAll(cluster.problems(store)))
           .thenCompose(ok -> Async.inTurn(context, saved, this::plan))
           .thenCompose(ok -> registry.plan(cluster.clusterId(), catalog))
-          .thenCompose(
-              ok -> {
-                cluster.checkHistory(histories());
-                return request.getValidateOnly()
-                    ? CompletableFuture.completedFuture(ok)
-                    : carryOut();
-              })
-          .thenApply(
-              ok ->
-                  RestoreClusterResponse.newBuilder()
-                      .setCatalogTimeMs(catalog.getTimeMs())
-                      .addAllTopics(reports())
-                      .addAllWarnings(TopicWarnings.ofRestore(reports()))
-                      .addAllWarnings(warnings())
-                      .addAllProblems(problems)
-                      .addAllProblems(registry.problems())
-                      .setSchemas(registry.newSchemas())
-                      .setHistory(cluster.history())
-                      .addAllHistories(histories())
-                      .setGroups(SavedGroups.countOf(catalog))
-                      .setQueueGroups(catalog.getQueueGroupsCount())
-                      .setSecurityWasEnforced(
-                          catalog.getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
-                              && !context.access().isEnforced())
-                      .build());
+          .thenCompose(ok -> {
+            cluster.checkHistory(histories());
+            return request.getValidateOnly() ? CompletableFuture.completedFuture(ok) : carryOut();
+          })
+          .thenApply(ok ->
+              RestoreClusterResponse.newBuilder()
+                  .setCatalogTimeMs(catalog.getTimeMs())
+                  .addAllTopics(reports())
+                  .addAllWarnings(TopicWarnings.ofRestore(reports()))
+                  .addAllWarnings(warnings())
+                  .addAllProblems(problems)
+                  .addAllProblems(registry.problems())
+                  .setSchemas(registry.newSchemas())
+                  .setHistory(cluster.history())
+                  .addAllHistories(histories())
+                  .setGroups(SavedGroups.countOf(catalog))
+                  .setQueueGroups(catalog.getQueueGroupsCount())
+                  .setSecurityWasEnforced(
+                      catalog.getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
+                          && !context.access().isEnforced())
+                  .build());
     }
 
     private List<RestoredTopic> reports() {
@@ -270,7 +265,7 @@ public final class ClusterRestore {
       }
       return restores
           .cluster(FIELD, cluster.clusterId(), cluster.history())
-          .thenAccept(unused -> leaveOut(saved, e.error()));
+          .thenAccept(_ -> leaveOut(saved, e.error()));
     }
 
     private void leaveOut(CatalogTopic saved, BrokerError why) {
@@ -295,13 +290,11 @@ public final class ClusterRestore {
     private CompletableFuture<Ok> restoreTopics() {
       return forEachTopic(this::create)
           .thenCompose(ok -> forEachTopic(this::awaitEnds))
-          .thenCompose(
-              ok ->
-                  Async.inTurn(
-                      context,
-                      catalog.getPackedGroupsList(),
-                      part ->
-                          Async.inTurn(context, SavedGroups.unpack(part), this::restoreOffsets)))
+          .thenCompose(ok ->
+              Async.inTurn(
+                  context,
+                  catalog.getPackedGroupsList(),
+                  part -> Async.inTurn(context, SavedGroups.unpack(part), this::restoreOffsets)))
           .thenCompose(ok -> Async.inTurn(context, catalog.getGroupsList(), this::restoreOffsets))
           .thenRun(() -> CallRights.check(call).require())
           .thenCompose(ok -> QueueBackups.restore(context, catalog, ends))
@@ -322,10 +315,9 @@ public final class ClusterRestore {
       ChangeAccess rules = catalog.getAccess().toBuilder().clearMode().build();
       boolean hasBegun =
           image.topics().values().stream()
-              .anyMatch(
-                  topic ->
-                      Pins.clusterOf(topic.config().getRestoredFrom().getClusterId())
-                          .equals(request.getClusterId()));
+              .anyMatch(topic ->
+                  Pins.clusterOf(topic.config().getRestoredFrom().getClusterId())
+                      .equals(request.getClusterId()));
       // Newer ACLs need their feature, because a broker of 0.3.0 would take a deny for an allow.
       if (!rules.getPutAclsList().stream().allMatch(Acls::isOld)) {
         Features.check(Feature.FULL_ACLS, image).require();
@@ -368,18 +360,16 @@ public final class ClusterRestore {
               ? CompletableFuture.completedFuture(Ok.OK)
               : restores.pin(topic.plan()).thenCompose(ok -> propose(creationOf(topic)));
       return created
-          .exceptionallyCompose(
-              thrown ->
-                  Statuses.unwrap(thrown) instanceof BrokerException e
-                          && e.error().reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS
-                      ? CompletableFuture.completedFuture(Ok.OK)
-                      : CompletableFuture.failedFuture(thrown))
-          .thenRun(
-              () -> {
-                if (isTaken(topic.saved())) {
-                  leaveOut(topic.saved(), taken(topic.saved()));
-                }
-              });
+          .exceptionallyCompose(thrown ->
+              Statuses.unwrap(thrown) instanceof BrokerException e
+                      && e.error().reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS
+                  ? CompletableFuture.completedFuture(Ok.OK)
+                  : CompletableFuture.failedFuture(thrown))
+          .thenRun(() -> {
+            if (isTaken(topic.saved())) {
+              leaveOut(topic.saved(), taken(topic.saved()));
+            }
+          });
     }
 
     private MetadataCommand creationOf(Planned topic) {
@@ -452,23 +442,21 @@ public final class ClusterRestore {
       return positions
           .find(
               topic.partitions().stream()
-                  .map(
-                      one ->
-                          new PositionLookup.Query(new PartitionOfTopic(topic, one), latest, false))
+                  .map(one ->
+                      new PositionLookup.Query(new PartitionOfTopic(topic, one), latest, false))
                   .toList(),
               call,
               RESTORE_MS)
-          .thenAccept(
-              found -> {
-                for (int number = 0; number < found.size(); number++) {
-                  if (found.get(number).hasFailure()) {
-                    throw new BrokerException(Statuses.errorOf(found.get(number).getFailure()));
-                  }
-                  ends.put(
-                      topic.partitions().get(number).raftGroupId(),
-                      Math.min(planned.plan().endOf(number), found.get(number).getHighWatermark()));
-                }
-              });
+          .thenAccept(found -> {
+            for (int number = 0; number < found.size(); number++) {
+              if (found.get(number).hasFailure()) {
+                throw new BrokerException(Statuses.errorOf(found.get(number).getFailure()));
+              }
+              ends.put(
+                  topic.partitions().get(number).raftGroupId(),
+                  Math.min(planned.plan().endOf(number), found.get(number).getHighWatermark()));
+            }
+          });
     }
 
     private CompletableFuture<?> restoreOffsets(CatalogGroup saved) {

@@ -54,9 +54,8 @@ final class QueueBackups {
     List<LaneName> lanes =
         groupsOf(image).stream()
             .flatMap(group -> QueueImage.of(image, group).stream())
-            .flatMap(
-                queue ->
-                    IntStream.range(0, queue.topic().partitions().size()).mapToObj(queue::lane))
+            .flatMap(queue ->
+                IntStream.range(0, queue.topic().partitions().size()).mapToObj(queue::lane))
             .toList();
     Map<LaneName, Long> read = new HashMap<>();
     return Async.inTurn(
@@ -156,10 +155,9 @@ final class QueueBackups {
     TopicImage target = image.topic(saved.getConfig().getDeadLetterTopic());
     boolean hasTarget =
         catalog.getTopicsList().stream()
-            .anyMatch(
-                one ->
-                    one.getDeletedMs() == 0
-                        && one.getTopic().getTopicId() == saved.getDeadLetterTopicId());
+            .anyMatch(one ->
+                one.getDeletedMs() == 0
+                    && one.getTopic().getTopicId() == saved.getDeadLetterTopicId());
     StoredQueueGroup.Builder group =
         saved.toBuilder()
             .clearQueues()

@@ -89,14 +89,13 @@ final class RegistryBackup {
         .call(
             Lane.UPKEEP,
             store -> RegistryObjects.write(store, keys.registries() + name, state.registry()))
-        .thenApply(
-            bytes ->
-                SavedRegistry.newBuilder()
-                    .setName(name)
-                    .setBytes(bytes)
-                    .setPosition(state.position())
-                    .setMark(state.lastMark().getRandom())
-                    .build());
+        .thenApply(bytes ->
+            SavedRegistry.newBuilder()
+                .setName(name)
+                .setBytes(bytes)
+                .setPosition(state.position())
+                .setMark(state.lastMark().getRandom())
+                .build());
   }
 
   private boolean needsLoad(Catalog saved, @Nullable LogState known) {
@@ -124,21 +123,18 @@ final class RegistryBackup {
             store ->
                 Optional.ofNullable(
                     RegistryObjects.find(store, keys, saved, loss -> LOG.warn("{}", loss))))
-        .thenCompose(
-            found ->
-                found
-                    .map(key -> load(key, saved.getRegistry().getPosition(), known.position()))
-                    .orElse(CompletableFuture.completedFuture(Ok.OK)))
-        .handle(
-            (ok, thrown) -> {
-              if (thrown == null) {
-                loaded = saved.getRegistry().getName();
-              } else {
-                LOG.warn(
-                    "the saved schemas are not loaded yet: {}", Async.errorOf(thrown).message());
-              }
-              return Ok.OK;
-            });
+        .thenCompose(found ->
+            found
+                .map(key -> load(key, saved.getRegistry().getPosition(), known.position()))
+                .orElse(CompletableFuture.completedFuture(Ok.OK)))
+        .handle((ok, thrown) -> {
+          if (thrown == null) {
+            loaded = saved.getRegistry().getName();
+          } else {
+            LOG.warn("the saved schemas are not loaded yet: {}", Async.errorOf(thrown).message());
+          }
+          return Ok.OK;
+        });
   }
 
   /**
@@ -153,13 +149,12 @@ final class RegistryBackup {
     boolean isShorter = now.getGroupId() != then.getGroupId() || now.getOffset() < then.getOffset();
     return new RegistryLoad(broker, log, source, Purpose.RECOVERY, true)
         .run()
-        .thenCompose(
-            plan ->
-                isShorter || plan.newSchemas() > 0
-                    ? new RegistryLoad(broker, log, source, Purpose.RECOVERY, false)
-                        .run()
-                        .thenApply(done -> logged(key, done))
-                    : CompletableFuture.completedFuture(Ok.OK));
+        .thenCompose(plan ->
+            isShorter || plan.newSchemas() > 0
+                ? new RegistryLoad(broker, log, source, Purpose.RECOVERY, false)
+                    .run()
+                    .thenApply(done -> logged(key, done))
+                : CompletableFuture.completedFuture(Ok.OK));
   }
 
   private static Ok logged(String key, RegistryLoad done) {
@@ -187,9 +182,8 @@ final class RegistryBackup {
   private static @Nullable Document withBothCopies(CatalogShelf.Found found, SavedRegistry last) {
     return found.registries().stream()
         .filter(one -> one.name().equals(last.getName()))
-        .filter(
-            one ->
-                one.copies().stream().filter(copy -> copy.bytes() == last.getBytes()).count() >= 2)
+        .filter(one ->
+            one.copies().stream().filter(copy -> copy.bytes() == last.getBytes()).count() >= 2)
         .findFirst()
         .orElse(null);
   }
@@ -217,14 +211,13 @@ final class RegistryBackup {
               }
               return isIntact;
             })
-        .thenApply(
-            isIntact -> {
-              if (!isIntact) {
-                damaged = last.getName();
-              }
-              checkDue = broker.deadlineAfter(bucket.config().keepMs());
-              return Ok.OK;
-            });
+        .thenApply(isIntact -> {
+          if (!isIntact) {
+            damaged = last.getName();
+          }
+          checkDue = broker.deadlineAfter(bucket.config().keepMs());
+          return Ok.OK;
+        });
   }
 
   /**

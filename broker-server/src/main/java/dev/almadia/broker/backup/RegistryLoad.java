@@ -91,11 +91,10 @@ final class RegistryLoad {
     return source
         .frames()
         .apply(position)
-        .thenCompose(
-            frame ->
-                frame.rows().isEmpty()
-                    ? CompletableFuture.completedFuture(this)
-                    : addAndGoOn(frame.rows(), frame.nextPosition()));
+        .thenCompose(frame ->
+            frame.rows().isEmpty()
+                ? CompletableFuture.completedFuture(this)
+                : addAndGoOn(frame.rows(), frame.nextPosition()));
   }
 
   /** Adds rows and goes on. As a method of its own, it keeps later steps from holding the rows. */
@@ -114,18 +113,17 @@ final class RegistryLoad {
     long bytesMax = purpose == RegistryCopy.Purpose.RESTORE ? log.bytesMax() : Long.MAX_VALUE;
     return broker
         .readPool()
-        .supply(
-            () -> {
-              try {
-                return copy.add(own, rows).within(own, bytesMax).value();
-              } catch (IllegalArgumentException e) {
-                throw new BrokerException(
-                    BrokerError.of(
-                        ErrorReason.ERROR_REASON_OBJECT_STORE_UNUSABLE,
-                        "This version cannot load the schemas, because "
-                            + RegistryObjects.newer(source.key(), e)));
-              }
-            });
+        .supply(() -> {
+          try {
+            return copy.add(own, rows).within(own, bytesMax).value();
+          } catch (IllegalArgumentException e) {
+            throw new BrokerException(
+                BrokerError.of(
+                    ErrorReason.ERROR_REASON_OBJECT_STORE_UNUSABLE,
+                    "This version cannot load the schemas, because "
+                        + RegistryObjects.newer(source.key(), e)));
+          }
+        });
   }
 
   private void note(Findings found) {

@@ -43,11 +43,10 @@ final class RegistryRestore {
     ObjectKeys keys = new ObjectKeys(clusterId);
     return restores
         .read(store -> Optional.ofNullable(RegistryObjects.find(store, keys, catalog, losses::add)))
-        .thenCompose(
-            found -> {
-              source = found.map(this::sourceOf).orElse(null);
-              return pass(true);
-            });
+        .thenCompose(found -> {
+          source = found.map(this::sourceOf).orElse(null);
+          return pass(true);
+        });
   }
 
   private RegistryLoad.Source sourceOf(String key) {
@@ -66,14 +65,13 @@ final class RegistryRestore {
     }
     return new RegistryLoad(broker, log, source, Purpose.RESTORE, isDryRun)
         .run()
-        .thenApply(
-            pass -> {
-              if (!pass.taken.isEmpty()) {
-                throw new BrokerException(taken(pass.taken.text()));
-              }
-              lastPass = pass;
-              return Ok.OK;
-            });
+        .thenApply(pass -> {
+          if (!pass.taken.isEmpty()) {
+            throw new BrokerException(taken(pass.taken.text()));
+          }
+          lastPass = pass;
+          return Ok.OK;
+        });
   }
 
   private static BrokerError taken(String conflicts) {

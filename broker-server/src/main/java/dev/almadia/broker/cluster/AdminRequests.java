@@ -89,11 +89,10 @@ final class AdminRequests {
                     asked
                         .make()
                         .apply(new AdminPlanner(image, collector.now(), caller, sizes))
-                        .map(
-                            plan -> {
-                              made.set(new Made(image, plan));
-                              return plan.command();
-                            }),
+                        .map(plan -> {
+                          made.set(new Made(image, plan));
+                          return plan.command();
+                        }),
                 asked.validateOnly(),
                 true,
                 (image, command, index) -> answer(image, index, made.get(), asked.validateOnly()),
@@ -111,24 +110,22 @@ final class AdminRequests {
     }
     CompletableFuture<Map<Long, Long>> sizes =
         known.isEmpty() ? collector.sizes() : CompletableFuture.completedFuture(known);
-    return sizes.thenApply(
-        bytes -> {
-          OperationResponse.Builder filled =
-              answer.toBuilder()
-                  .clearPlan()
-                  .clearBrokers()
-                  .clearWarnings()
-                  .addAllBrokers(PlanEffects.of(made.image(), made.plan(), bytes));
-          made.plan().moves().forEach(move -> filled.addPlan(show(made.image(), bytes, move)));
-          ZoneRules.ofPlan(made.image(), made.plan().moves()).ifPresent(filled::addWarnings);
-          if (answer.getOperation().getTotalBytes() == 0) {
-            filled
-                .getOperationBuilder()
-                .setTotalBytes(
-                    filled.getPlanList().stream().mapToLong(ReplicaMove::getBytes).sum());
-          }
-          return filled.build();
-        });
+    return sizes.thenApply(bytes -> {
+      OperationResponse.Builder filled =
+          answer.toBuilder()
+              .clearPlan()
+              .clearBrokers()
+              .clearWarnings()
+              .addAllBrokers(PlanEffects.of(made.image(), made.plan(), bytes));
+      made.plan().moves().forEach(move -> filled.addPlan(show(made.image(), bytes, move)));
+      ZoneRules.ofPlan(made.image(), made.plan().moves()).ifPresent(filled::addWarnings);
+      if (answer.getOperation().getTotalBytes() == 0) {
+        filled
+            .getOperationBuilder()
+            .setTotalBytes(filled.getPlanList().stream().mapToLong(ReplicaMove::getBytes).sum());
+      }
+      return filled.build();
+    });
   }
 
   private static boolean shows(MetadataImage image, String name) {
@@ -168,10 +165,8 @@ final class AdminRequests {
     }
     OperationRecord asked = plan.command().getSetBrokerState().getOperation();
     return image.runningOperations().stream()
-        .filter(
-            one ->
-                one.brokerId() == asked.getBrokerId()
-                    && one.kind().apiName().equals(asked.getKind()))
+        .filter(one ->
+            one.brokerId() == asked.getBrokerId() && one.kind().apiName().equals(asked.getKind()))
         .findFirst()
         .orElse(null);
   }

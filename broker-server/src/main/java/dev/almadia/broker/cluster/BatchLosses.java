@@ -118,13 +118,11 @@ public final class BatchLosses {
               LossServiceGrpc.getFindDamageMethod(),
               FindDamageRequest.newBuilder().setGroupId(raftGroupId).build(),
               local::find)
-          .thenCompose(
-              found ->
-                  plan(found.values())
-                      .thenCompose(
-                          plan ->
-                              Async.ifAccepted(
-                                  CallRights.check(call.context()), ok -> finish(plan, found))));
+          .thenCompose(found ->
+              plan(found.values())
+                  .thenCompose(plan ->
+                      Async.ifAccepted(
+                          CallRights.check(call.context()), ok -> finish(plan, found))));
     }
 
     private CompletableFuture<LossPlan> plan(Collection<FindDamageResponse> found) {
@@ -143,15 +141,11 @@ public final class BatchLosses {
                   .build(),
               local::inspect)
           .thenApply(answers -> Maps.transformValues(answers, InspectEntriesResponse::getEvidence))
-          .thenCompose(
-              evidence ->
-                  context
-                      .readPool()
-                      .supply(
-                          () ->
-                              new LossPlanner(partition, raftGroupId, evidence)
-                                  .plan(indexes)
-                                  .value()));
+          .thenCompose(evidence ->
+              context
+                  .readPool()
+                  .supply(() ->
+                      new LossPlanner(partition, raftGroupId, evidence).plan(indexes).value()));
     }
 
     private CompletableFuture<GiveUpBatchesResponse> finish(
@@ -187,17 +181,16 @@ public final class BatchLosses {
           .filter(one -> one.getValue().getLeads())
           .findFirst()
           .filter(leader -> leader.getValue().getLostInSegmentsCount() > 0)
-          .map(
-              leader ->
-                  ask(
-                      leader.getKey(),
-                      LossServiceGrpc.getGiveUpInSegmentsMethod(),
-                      GiveUpInSegmentsRequest.newBuilder()
-                          .setGroupId(raftGroupId)
-                          .addAllRanges(leader.getValue().getLostInSegmentsList())
-                          .build(),
-                      local::giveUp,
-                      Forwarder.Effect.WRITE_ONCE))
+          .map(leader ->
+              ask(
+                  leader.getKey(),
+                  LossServiceGrpc.getGiveUpInSegmentsMethod(),
+                  GiveUpInSegmentsRequest.newBuilder()
+                      .setGroupId(raftGroupId)
+                      .addAllRanges(leader.getValue().getLostInSegmentsList())
+                      .build(),
+                  local::giveUp,
+                  Forwarder.Effect.WRITE_ONCE))
           .orElse(CompletableFuture.completedFuture(GiveUpInSegmentsResponse.getDefaultInstance()));
     }
 
@@ -212,14 +205,13 @@ public final class BatchLosses {
               members.stream()
                   .map(broker -> ask(broker, method, question, here, Forwarder.Effect.READ))
                   .toList())
-          .thenApply(
-              answers -> {
-                SortedMap<Integer, R> byBroker = new TreeMap<>();
-                for (int at = 0; at < answers.size(); at++) {
-                  byBroker.put(members.get(at), answers.get(at));
-                }
-                return byBroker;
-              });
+          .thenApply(answers -> {
+            SortedMap<Integer, R> byBroker = new TreeMap<>();
+            for (int at = 0; at < answers.size(); at++) {
+              byBroker.put(members.get(at), answers.get(at));
+            }
+            return byBroker;
+          });
     }
 
     private <Q, R> CompletableFuture<R> ask(

@@ -164,12 +164,11 @@ final class BrokerViews {
 
   private static List<KafkaListener> listenersOf(BrokerImage broker) {
     return broker.kafkaListeners().stream()
-        .map(
-            listener ->
-                KafkaListener.newBuilder()
-                    .setName(listener.getName())
-                    .setEndpoint(listener.getEndpoint())
-                    .build())
+        .map(listener ->
+            KafkaListener.newBuilder()
+                .setName(listener.getName())
+                .setEndpoint(listener.getEndpoint())
+                .build())
         .toList();
   }
 }

@@ -119,7 +119,7 @@ public final class CatchUpCheck {
   private State update(long raftGroupId, List<Integer> target, Reports reports) {
     return progressByRaftGroup
         .computeIfAbsent(
-            raftGroupId, unused -> new CatchUpProgress(context.brokerId(), leaderlessRoundsMax))
+            raftGroupId, _ -> new CatchUpProgress(context.brokerId(), leaderlessRoundsMax))
         .update(target, byBroker(reports, raftGroupId));
   }
 

@@ -81,7 +81,7 @@ final class ClusterFactsCollector {
 
   /** Records which brokers are connected. Called a few times a second. */
   void recordLinks() {
-    var unused = linksAt(context.image(), TimeUnit.NANOSECONDS.toMillis(context.nanoTime()));
+    var _ = linksAt(context.image(), TimeUnit.NANOSECONDS.toMillis(context.nanoTime()));
   }
 
   /** When the broker was connected last, milliseconds since 1970; 0 if not since the start. */
@@ -103,11 +103,10 @@ final class ClusterFactsCollector {
     Set<Long> concerned = concerned(image);
     deposed.keySet().retainAll(concerned);
     return ask(byLeader(concerned))
-        .thenApply(
-            found -> {
-              newest = found;
-              return facts(image, found);
-            });
+        .thenApply(found -> {
+          newest = found;
+          return facts(image, found);
+        });
   }
 
   /** The facts with fresh reports on these Raft groups, at most {@link #REPORTS_MAX}. */
@@ -127,10 +126,9 @@ final class ClusterFactsCollector {
     Map<Long, Long> sizes = new ConcurrentHashMap<>();
     List<CompletableFuture<Void>> calls = new ArrayList<>();
     // These queries are the broker's own, and no forwards of the caller's request.
-    Context.ROOT.run(
-        () ->
-            byLeader(context.image().partitionsByRaftGroup().keySet())
-                .forEach((leader, raftGroups) -> calls.add(addSizes(leader, raftGroups, sizes))));
+    Context.ROOT.run(() ->
+        byLeader(context.image().partitionsByRaftGroup().keySet())
+            .forEach((leader, raftGroups) -> calls.add(addSizes(leader, raftGroups, sizes))));
     // This broker's own disk may hang, which is a reason to drain it.
     return CompletableFuture.anyOf(Async.all(calls), Async.pause(context, SIZES_WAIT_MS))
         .thenApply(done -> Map.copyOf(sizes));
@@ -140,11 +138,10 @@ final class ClusterFactsCollector {
       int leader, List<Long> raftGroups, Map<Long, Long> sizes) {
     return reports
         .askSizes(List.of(leader), raftGroups)
-        .thenAccept(
-            answer ->
-                answer.allOf(leader).stream()
-                    .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
-                    .forEach(report -> sizes.put(report.getGroupId(), report.getLogBytes())));
+        .thenAccept(answer ->
+            answer.allOf(leader).stream()
+                .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                .forEach(report -> sizes.put(report.getGroupId(), report.getLogBytes())));
   }
 
   private CompletableFuture<NavigableMap<Long, RaftGroupReport>> ask(
@@ -153,24 +150,21 @@ final class ClusterFactsCollector {
     deposed.entrySet().removeIf(one -> !one.getValue().equals(router.leaderOf(one.getKey())));
     CompletableFuture<?>[] calls =
         asked.entrySet().stream()
-            .map(
-                one ->
-                    Async.watched(reports.ask(List.of(one.getKey()), one.getValue()))
-                        .handle(
-                            (answer, thrown) -> {
-                              if (thrown == null) {
-                                take(one.getKey(), one.getValue(), answer, found);
-                              }
-                              return null;
-                            }))
+            .map(one ->
+                Async.watched(reports.ask(List.of(one.getKey()), one.getValue()))
+                    .handle((answer, thrown) -> {
+                      if (thrown == null) {
+                        take(one.getKey(), one.getValue(), answer, found);
+                      }
+                      return null;
+                    }))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls)
-        .thenApply(
-            done -> {
-              synchronized (found) {
-                return new TreeMap<>(found);
-              }
-            });
+        .thenApply(done -> {
+          synchronized (found) {
+            return new TreeMap<>(found);
+          }
+        });
   }
 
   /** Raft groups that are changing members, followed by those of running operations. */
@@ -211,7 +205,7 @@ final class ClusterFactsCollector {
     for (long raftGroupId : raftGroups) {
       int leader = router.leaderOf(raftGroupId).brokerId();
       if (leader != 0) {
-        asked.computeIfAbsent(leader, unused -> new ArrayList<>()).add(raftGroupId);
+        asked.computeIfAbsent(leader, _ -> new ArrayList<>()).add(raftGroupId);
       }
     }
     return asked;
@@ -244,11 +238,10 @@ final class ClusterFactsCollector {
     List<RaftGroupReport.Follower> followers = new ArrayList<>();
     report
         .getFollowersList()
-        .forEach(
-            one ->
-                followers.add(
-                    new RaftGroupReport.Follower(
-                        one.getReplicaId(), one.getMatchIndex(), one.getActive())));
+        .forEach(one ->
+            followers.add(
+                new RaftGroupReport.Follower(
+                    one.getReplicaId(), one.getMatchIndex(), one.getActive())));
     return new RaftGroupReport(
         broker,
         GroupConfigCodec.decode(report.getConfig().toByteArray()),

@@ -285,9 +285,8 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
             .thenApply(
                 facts -> Operations.list(context.image(), facts, request.getRunningOnly(), endId))
             .thenApply(all -> all.stream().map(redaction::redact).toList())
-            .thenApply(
-                all ->
-                    request.getPageSize() == 0 ? fitting(all) : page(all, request.getPageSize())));
+            .thenApply(all ->
+                request.getPageSize() == 0 ? fitting(all) : page(all, request.getPageSize())));
   }
 
   /** The token is the name of the last operation on the page. */

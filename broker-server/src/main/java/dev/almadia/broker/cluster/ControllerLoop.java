@@ -110,17 +110,15 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
   /** Never fails, so that the turn's other commands are still proposed. */
   private CompletableFuture<Void> propose(MetadataCommand command) {
     return Async.decided(context.proposeMetadata(command))
-        .thenAccept(
-            proposed -> {
-              if (proposed.isRefused()) {
-                LOG.debug(
-                    "could not propose the controller's command: {}", proposed.error().message());
-              } else if (proposed.value().outcome().isRefused()) {
-                LOG.info(
-                    "the controller's command was refused: {}",
-                    proposed.value().outcome().error().message());
-              }
-            });
+        .thenAccept(proposed -> {
+          if (proposed.isRefused()) {
+            LOG.debug("could not propose the controller's command: {}", proposed.error().message());
+          } else if (proposed.value().outcome().isRefused()) {
+            LOG.info(
+                "the controller's command was refused: {}",
+                proposed.value().outcome().error().message());
+          }
+        });
   }
 
   /**
@@ -130,21 +128,19 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
   private void handOverUnlessStopping(List<ClusterActions.HandOver> transfers) {
     Map<Integer, List<ClusterActions.HandOver>> bySuccessor = new TreeMap<>();
     for (ClusterActions.HandOver one : transfers) {
-      bySuccessor.computeIfAbsent(one.toBrokerId(), unused -> new ArrayList<>()).add(one);
+      bySuccessor.computeIfAbsent(one.toBrokerId(), _ -> new ArrayList<>()).add(one);
     }
-    bySuccessor.forEach(
-        (successor, its) -> {
-          // If the successor does not respond, the controller repeats the transfers later.
-          Async.detach(
-              statuses
-                  .isStopping(successor)
-                  .thenAccept(
-                      isStopping -> {
-                        if (!isStopping) {
-                          handOver(its);
-                        }
-                      }));
-        });
+    bySuccessor.forEach((successor, its) -> {
+      // If the successor does not respond, the controller repeats the transfers later.
+      Async.detach(
+          statuses
+              .isStopping(successor)
+              .thenAccept(isStopping -> {
+                if (!isStopping) {
+                  handOver(its);
+                }
+              }));
+    });
   }
 
   /**
@@ -182,7 +178,7 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
     Map<Integer, HandOverGroupsRequest.Builder> byLeader = new TreeMap<>();
     for (ClusterActions.HandOver one : transfers) {
       byLeader
-          .computeIfAbsent(one.fromBrokerId(), unused -> HandOverGroupsRequest.newBuilder())
+          .computeIfAbsent(one.fromBrokerId(), _ -> HandOverGroupsRequest.newBuilder())
           .addGroups(
               GroupHandOver.newBuilder()
                   .setGroupId(one.raftGroupId())

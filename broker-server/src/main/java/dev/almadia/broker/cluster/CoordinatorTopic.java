@@ -35,13 +35,12 @@ public final class CoordinatorTopic {
    */
   public CompletableFuture<CreateCoordinatorsResponse> ensure() {
     return create()
-        .exceptionallyCompose(
-            thrown -> {
-              BrokerError error = Statuses.errorOf(thrown);
-              return error != null && error.reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS
-                  ? imageWaits.until(CoordinatorTopic::isThere).thenApply(known -> answer(true))
-                  : CompletableFuture.failedFuture(thrown);
-            });
+        .exceptionallyCompose(thrown -> {
+          BrokerError error = Statuses.errorOf(thrown);
+          return error != null && error.reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS
+              ? imageWaits.until(CoordinatorTopic::isThere).thenApply(known -> answer(true))
+              : CompletableFuture.failedFuture(thrown);
+        });
   }
 
   /**
@@ -51,11 +50,10 @@ public final class CoordinatorTopic {
    */
   public CompletableFuture<Boolean> exists() {
     return ask()
-        .thenCompose(
-            answer ->
-                answer.getExists()
-                    ? imageWaits.until(CoordinatorTopic::isThere).thenApply(known -> true)
-                    : CompletableFuture.completedFuture(false));
+        .thenCompose(answer ->
+            answer.getExists()
+                ? imageWaits.until(CoordinatorTopic::isThere).thenApply(known -> true)
+                : CompletableFuture.completedFuture(false));
   }
 
   CompletableFuture<CreateCoordinatorsResponse> ask() {

@@ -63,15 +63,14 @@ final class DiskRedundancyCheck {
     Async.whenDone(
         reports
             .ask(image.brokers().keySet(), List.of())
-            .thenAccept(
-                found ->
-                    results.put(
-                        brokerId,
-                        new Result(
-                            asker,
-                            DiskNeed.of(image, brokerId, found.byBroker()),
-                            context.deadlineAfter(pauseMs),
-                            context.deadlineAfter(VALID_PAUSES * pauseMs)))),
+            .thenAccept(found ->
+                results.put(
+                    brokerId,
+                    new Result(
+                        asker,
+                        DiskNeed.of(image, brokerId, found.byBroker()),
+                        context.deadlineAfter(pauseMs),
+                        context.deadlineAfter(VALID_PAUSES * pauseMs)))),
         (done, thrown) -> checking.remove(brokerId));
   }
 }

@@ -80,31 +80,27 @@ final class DiskReliefLoop {
         ? CompletableFuture.completedFuture(null)
         : context
             .proposeMetadata(command)
-            .thenAccept(
-                result -> {
-                  if (result.outcome().isRefused()) {
-                    LOG.info(
-                        "cannot move replicas off a full disk: {}",
-                        result.outcome().error().message());
-                  }
-                });
+            .thenAccept(result -> {
+              if (result.outcome().isRefused()) {
+                LOG.info(
+                    "cannot move replicas off a full disk: {}", result.outcome().error().message());
+              }
+            });
   }
 
   static NavigableMap<Integer, DiskRelief.Disk> disks(
       NavigableMap<Integer, GetBrokerStatusResponse> answers) {
     NavigableMap<Integer, DiskRelief.Disk> disks = new TreeMap<>();
-    answers.forEach(
-        (broker, answer) -> {
-          long deviceBytes = answer.getDiskBytes();
-          long reserveBytes =
-              answer.hasReserveBytes()
-                  ? answer.getReserveBytes()
-                  : Math.min(RESERVE_BYTES, deviceBytes / RESERVE_PART);
-          if (deviceBytes > 0) {
-            disks.put(
-                broker, new DiskRelief.Disk(answer.getFreeBytes(), reserveBytes, deviceBytes));
-          }
-        });
+    answers.forEach((broker, answer) -> {
+      long deviceBytes = answer.getDiskBytes();
+      long reserveBytes =
+          answer.hasReserveBytes()
+              ? answer.getReserveBytes()
+              : Math.min(RESERVE_BYTES, deviceBytes / RESERVE_PART);
+      if (deviceBytes > 0) {
+        disks.put(broker, new DiskRelief.Disk(answer.getFreeBytes(), reserveBytes, deviceBytes));
+      }
+    });
     return disks;
   }
 }

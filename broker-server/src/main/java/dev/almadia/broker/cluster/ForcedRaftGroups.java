@@ -63,7 +63,7 @@ final class ForcedRaftGroups {
         byBroker
             .computeIfAbsent(
                 ReplicaId.broker(log.getReplica().getReplicaId()),
-                unused -> ForceGroupsRequest.newBuilder())
+                _ -> ForceGroupsRequest.newBuilder())
             .addSetAside(log);
       }
     }
@@ -94,7 +94,7 @@ final class ForcedRaftGroups {
     for (RaftGroupRecovery one : raftGroups) {
       byBroker
           .computeIfAbsent(
-              Objects.requireNonNull(one.survivor()).brokerId(), unused -> unless.toBuilder())
+              Objects.requireNonNull(one.survivor()).brokerId(), _ -> unless.toBuilder())
           .addGroups(
               ForcedGroup.newBuilder().setGroupId(one.raftGroupId()).addAllVoters(one.voters()));
     }
@@ -107,18 +107,17 @@ final class ForcedRaftGroups {
   private CompletableFuture<Void> forceAt(
       int broker, ForceGroupsRequest request, Map<Long, String> problems) {
     return Async.decided(broker == context.brokerId() ? force(request) : call(broker, request))
-        .thenAccept(
-            answer -> {
-              for (int i = 0; i < request.getGroupsCount(); i++) {
-                String problem =
-                    answer.isRefused()
-                        ? "its broker did not answer: " + answer.error().message()
-                        : answer.value().getProblems(i);
-                if (!problem.isEmpty()) {
-                  problems.put(request.getGroups(i).getGroupId(), problem);
-                }
-              }
-            });
+        .thenAccept(answer -> {
+          for (int i = 0; i < request.getGroupsCount(); i++) {
+            String problem =
+                answer.isRefused()
+                    ? "its broker did not answer: " + answer.error().message()
+                    : answer.value().getProblems(i);
+            if (!problem.isEmpty()) {
+              problems.put(request.getGroups(i).getGroupId(), problem);
+            }
+          }
+        });
   }
 
   /** Forces Raft groups on their local replicas, or sets logs aside. */
@@ -133,12 +132,11 @@ final class ForcedRaftGroups {
       forced.add(new Attempt(raftGroup, request).start());
     }
     return CompletableFuture.allOf(forced.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              ForceGroupsResponse.Builder answer = ForceGroupsResponse.newBuilder();
-              forced.forEach(one -> answer.addProblems(one.join()));
-              return answer.build();
-            });
+        .thenApply(done -> {
+          ForceGroupsResponse.Builder answer = ForceGroupsResponse.newBuilder();
+          forced.forEach(one -> answer.addProblems(one.join()));
+          return answer.build();
+        });
   }
 
   /** Forces one Raft group. One thread at a time. */
@@ -221,7 +219,7 @@ final class ForcedRaftGroups {
         return;
       }
       try {
-        var unused = context.timers().schedule(this::run, PAUSE_MS, TimeUnit.MILLISECONDS);
+        var _ = context.timers().schedule(this::run, PAUSE_MS, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException e) {
         done.complete("the broker stops");
       }

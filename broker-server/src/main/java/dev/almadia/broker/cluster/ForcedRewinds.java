@@ -45,16 +45,15 @@ final class ForcedRewinds {
     return groups
         .rewind(ends, false)
         .thenApply(rewound -> Ok.OK)
-        .exceptionallyCompose(
-            thrown -> {
-              BrokerError error = Async.errorOf(thrown);
-              if (!retries.isExpired()) {
-                return Async.pause(context, PAUSE_MS).thenCompose(paused -> attempt(ends, retries));
-              }
-              records.note(
-                  ("consumer groups were not set back to the kept offsets (" + error.message())
-                      + "); move those that had read further with 'almadia groups seek'");
-              return CompletableFuture.completedFuture(Ok.OK);
-            });
+        .exceptionallyCompose(thrown -> {
+          BrokerError error = Async.errorOf(thrown);
+          if (!retries.isExpired()) {
+            return Async.pause(context, PAUSE_MS).thenCompose(paused -> attempt(ends, retries));
+          }
+          records.note(
+              ("consumer groups were not set back to the kept offsets (" + error.message())
+                  + "); move those that had read further with 'almadia groups seek'");
+          return CompletableFuture.completedFuture(Ok.OK);
+        });
   }
 }

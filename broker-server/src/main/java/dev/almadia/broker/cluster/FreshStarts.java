@@ -113,12 +113,11 @@ final class FreshStarts {
     }
     return groups
         .highestOffsets(ids)
-        .thenApply(
-            offsets -> {
-              offsets.forEach(report::reached);
-              report.groupsRead();
-              return Ok.OK;
-            });
+        .thenApply(offsets -> {
+          offsets.forEach(report::reached);
+          report.groupsRead();
+          return Ok.OK;
+        });
   }
 
   /** The steps of one recovery. They run one at a time. */
@@ -138,20 +137,18 @@ final class FreshStarts {
       List<RaftGroupRecovery> coordinators = empty(plan, true);
       List<RaftGroupRecovery> others = empty(plan, false);
       return step(coordinators, () -> startEmpty(coordinators))
-          .thenCompose(
-              ok ->
-                  step(
-                      others,
-                      () ->
-                          findEnds(plan, report)
-                              .thenCompose(found -> rewind(others))
-                              .thenCompose(rewound -> startEmpty(others))))
-          .thenCompose(
-              ok ->
-                  Async.inTurn(
-                      context,
-                      plan.partitions(RecoverAction.RECOVER_ACTION_RESTORE),
-                      one -> step(List.of(one), () -> restore(one))));
+          .thenCompose(ok ->
+              step(
+                  others,
+                  () ->
+                      findEnds(plan, report)
+                          .thenCompose(found -> rewind(others))
+                          .thenCompose(rewound -> startEmpty(others))))
+          .thenCompose(ok ->
+              Async.inTurn(
+                  context,
+                  plan.partitions(RecoverAction.RECOVER_ACTION_RESTORE),
+                  one -> step(List.of(one), () -> restore(one))));
     }
 
     private CompletableFuture<Ok> step(
@@ -160,22 +157,20 @@ final class FreshStarts {
         return CompletableFuture.completedFuture(Ok.OK);
       }
       return Async.startOn(Async.timer(context), () -> work.get().thenApply(done -> Ok.OK))
-          .exceptionallyCompose(
-              thrown -> {
-                BrokerError error = Async.errorOf(thrown);
-                if (!retries.isExpired() && mayPass(error)) {
-                  return Async.pause(context, PAUSE_MS)
-                      .thenCompose(paused -> step(partitions, work));
-                }
-                LOG.warn(
-                    "unsafe: Raft group {} cannot start anew: {}",
-                    partitions.get(0).raftGroupId(),
-                    error.message());
-                partitions.stream()
-                    .filter(this::isLeft)
-                    .forEach(one -> report.failed(one.raftGroupId(), error.message()));
-                return CompletableFuture.completedFuture(Ok.OK);
-              });
+          .exceptionallyCompose(thrown -> {
+            BrokerError error = Async.errorOf(thrown);
+            if (!retries.isExpired() && mayPass(error)) {
+              return Async.pause(context, PAUSE_MS).thenCompose(paused -> step(partitions, work));
+            }
+            LOG.warn(
+                "unsafe: Raft group {} cannot start anew: {}",
+                partitions.get(0).raftGroupId(),
+                error.message());
+            partitions.stream()
+                .filter(this::isLeft)
+                .forEach(one -> report.failed(one.raftGroupId(), error.message()));
+            return CompletableFuture.completedFuture(Ok.OK);
+          });
     }
 
     /** Each step may be repeated, also after an unknown outcome. */
@@ -233,11 +228,10 @@ final class FreshStarts {
                   .setTopic(placed.topic().name())
                   .setPartition(placed.partition().partition())
                   .build())
-          .thenAccept(
-              restored -> {
-                report.reached(one.raftGroupId(), restored.getEndOffset());
-                report.lacks(one.raftGroupId(), restored.getRestored().getProblemsList());
-              });
+          .thenAccept(restored -> {
+            report.reached(one.raftGroupId(), restored.getEndOffset());
+            report.lacks(one.raftGroupId(), restored.getRestored().getProblemsList());
+          });
     }
   }
 }

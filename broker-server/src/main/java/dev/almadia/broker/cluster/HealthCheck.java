@@ -96,7 +96,7 @@ final class HealthCheck {
     }
     backup.addUnfinishedRestore(image);
     findings.addAll(backup.findings());
-    findings.sort(Comparator.comparing((Finding finding) -> -finding.getSeverityValue()));
+    findings.sort(Comparator.comparingInt((Finding finding) -> -finding.getSeverityValue()));
     return GetClusterHealthResponse.newBuilder()
         .setHealthy(findings.isEmpty())
         .addAllFindings(findings)
@@ -210,16 +210,15 @@ final class HealthCheck {
 
   private void checkBrokers() {
     Map<Integer, WaitingBrokers.Waiting> waiting = context.waiting().current();
-    waiting.forEach(
-        (broker, one) -> {
-          String linked = context.linkedDisk(broker);
-          if (!image.brokers().containsKey(broker)
-              || !(linked.isEmpty() || linked.equals(one.incarnation()))) {
-            // The cluster lacks nothing without it.
-            outsiders.add(
-                Obstacles.finding(broker, one.obstacle()).toBuilder().clearSeverity().build());
-          }
-        });
+    waiting.forEach((broker, one) -> {
+      String linked = context.linkedDisk(broker);
+      if (!image.brokers().containsKey(broker)
+          || !(linked.isEmpty() || linked.equals(one.incarnation()))) {
+        // The cluster lacks nothing without it.
+        outsiders.add(
+            Obstacles.finding(broker, one.obstacle()).toBuilder().clearSeverity().build());
+      }
+    });
     for (BrokerImage member : image.brokers().values()) {
       int broker = member.brokerId();
       DiskReport ofDisk = context.diskOf(broker);
@@ -302,14 +301,13 @@ final class HealthCheck {
         Severity.SEVERITY_WARNING,
         "is over ten minutes behind with its uploads",
         "check the object store, and the network to it; the records stay on the disks meanwhile");
-    underReplicated.forEach(
-        (hint, partitions) ->
-            addAll(
-                partitions,
-                "UNDER_REPLICATED",
-                Severity.SEVERITY_WARNING,
-                "has too few in-sync replicas",
-                hint));
+    underReplicated.forEach((hint, partitions) ->
+        addAll(
+            partitions,
+            "UNDER_REPLICATED",
+            Severity.SEVERITY_WARNING,
+            "has too few in-sync replicas",
+            hint));
   }
 
   private void addShortfall(PartitionOfTopic partition, @Nullable ReplicaReport leader) {
@@ -327,17 +325,15 @@ final class HealthCheck {
       List<FormerDisk> disks =
           image.formerDisks().stream().filter(one -> one.brokerId() == broker).toList();
       leaderless.stream()
-          .filter(
-              placed ->
-                  reports.answered(broker)
-                      && disks.stream()
-                          .anyMatch(
-                              one -> one.replicas().containsKey(placed.partition().raftGroupId())))
+          .filter(placed ->
+              reports.answered(broker)
+                  && disks.stream()
+                      .anyMatch(
+                          one -> one.replicas().containsKey(placed.partition().raftGroupId())))
           .findFirst()
-          .map(
-              placed ->
-                  Obstacles.ofFormerDisk(
-                      broker, placed.topic().name() + "/" + placed.partition().partition()))
+          .map(placed ->
+              Obstacles.ofFormerDisk(
+                  broker, placed.topic().name() + "/" + placed.partition().partition()))
           .ifPresent(obstacle -> findings.add(Obstacles.finding(broker, obstacle)));
     }
   }

@@ -171,11 +171,10 @@ final class HealthQueries {
         Context.ROOT.withDeadline(context.deadlineAfter(LISTING_MS), context.timers());
     List<QueueGroup> listed = new ArrayList<>();
     return Async.watched(listQueues(listed, "", CallContext.detached(Caller.SYSTEM, limited)))
-        .handle(
-            (done, thrown) -> {
-              limited.close();
-              return QueueRules.apply(listed, image.queueGroups().size(), context.wallMillis());
-            });
+        .handle((done, thrown) -> {
+          limited.close();
+          return QueueRules.apply(listed, image.queueGroups().size(), context.wallMillis());
+        });
   }
 
   private CompletableFuture<List<QueueGroup>> listQueues(
@@ -184,17 +183,16 @@ final class HealthQueries {
         .list(
             ListQueueGroupsRequest.newBuilder().setWithStats(true).setPageToken(token).build(),
             call)
-        .thenCompose(
-            page -> {
-              listed.addAll(page.getGroupsList());
-              boolean isDone =
-                  page.getNextPageToken().isEmpty()
-                      || listed.size() >= QUEUE_GROUPS_MAX
-                      || call.context().isCancelled();
-              return isDone
-                  ? CompletableFuture.completedFuture(listed)
-                  : listQueues(listed, page.getNextPageToken(), call);
-            });
+        .thenCompose(page -> {
+          listed.addAll(page.getGroupsList());
+          boolean isDone =
+              page.getNextPageToken().isEmpty()
+                  || listed.size() >= QUEUE_GROUPS_MAX
+                  || call.context().isCancelled();
+          return isDone
+              ? CompletableFuture.completedFuture(listed)
+              : listQueues(listed, page.getNextPageToken(), call);
+        });
   }
 
   private CompletableFuture<Optional<HealthFacts.Unfinished>> unfinished(MetadataImage image) {
@@ -208,11 +206,10 @@ final class HealthQueries {
             listRest(
                 ListTransactionsResponse.newBuilder(),
                 CallContext.detached(Caller.SYSTEM, limited)))
-        .handle(
-            (listed, thrown) -> {
-              limited.close();
-              return Optional.of(new HealthFacts.Unfinished(Optional.ofNullable(listed), nowMs));
-            });
+        .handle((listed, thrown) -> {
+          limited.close();
+          return Optional.of(new HealthFacts.Unfinished(Optional.ofNullable(listed), nowMs));
+        });
   }
 
   private CompletableFuture<ListTransactionsResponse> listRest(
@@ -221,16 +218,15 @@ final class HealthQueries {
         .list(
             ListTransactionsRequest.newBuilder().setPageToken(listed.getNextPageToken()).build(),
             call)
-        .thenCompose(
-            page -> {
-              listed.clearNextPageToken().mergeFrom(page);
-              boolean isDone =
-                  page.getNextPageToken().isEmpty()
-                      || listed.getTransactionsCount() >= TRANSACTIONS_MAX
-                      || call.context().isCancelled();
-              return isDone
-                  ? CompletableFuture.completedFuture(listed.build())
-                  : listRest(listed, call);
-            });
+        .thenCompose(page -> {
+          listed.clearNextPageToken().mergeFrom(page);
+          boolean isDone =
+              page.getNextPageToken().isEmpty()
+                  || listed.getTransactionsCount() >= TRANSACTIONS_MAX
+                  || call.context().isCancelled();
+          return isDone
+              ? CompletableFuture.completedFuture(listed.build())
+              : listRest(listed, call);
+        });
   }
 }

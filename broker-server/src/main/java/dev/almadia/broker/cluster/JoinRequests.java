@@ -61,13 +61,12 @@ final class JoinRequests {
         known == null || known.incarnation().equals(broker.getIncarnation())
             ? Decision.ok()
             : checkOtherDisk(image, known, broker);
-    return checked.then(
-        ok ->
-            Decision.accept(
-                MetadataCommand.newBuilder()
-                    .setTimeMs(context.wallMillis())
-                    .setRegisterBroker(broker)
-                    .build()));
+    return checked.then(ok ->
+        Decision.accept(
+            MetadataCommand.newBuilder()
+                .setTimeMs(context.wallMillis())
+                .setRegisterBroker(broker)
+                .build()));
   }
 
   /**

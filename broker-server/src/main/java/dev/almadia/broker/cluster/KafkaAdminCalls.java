@@ -85,11 +85,10 @@ public final class KafkaAdminCalls {
     long raftGroupId = MetadataImage.METADATA_GROUP;
     return reports
         .ask(List.of(leaderId), List.of(raftGroupId))
-        .thenApply(
-            answers ->
-                Optional.ofNullable(answers.of(leaderId, raftGroupId))
-                    .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
-                    .map(report -> quorumOf(leaderId, report)));
+        .thenApply(answers ->
+            Optional.ofNullable(answers.of(leaderId, raftGroupId))
+                .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER)
+                .map(report -> quorumOf(leaderId, report)));
   }
 
   private Quorum quorumOf(int leaderId, ReplicaReport leader) {

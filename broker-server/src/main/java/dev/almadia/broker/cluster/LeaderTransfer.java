@@ -179,7 +179,7 @@ final class LeaderTransfer {
                 .build());
       }
       try {
-        var unused = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+        var _ = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException e) {
         done.completeExceptionally(new BrokerException(Errors.stopping(context.brokerId())));
       }

@@ -83,16 +83,15 @@ public final class MetadataChanges {
     return Async.all(
         image.brokers().keySet().stream()
             .filter(id -> id != context.brokerId() && context.isReachable(id))
-            .map(
-                id ->
-                    Async.watched(
-                            forwarder.unary(
-                                Forwarder.Destination.of(id),
-                                BrokerAccessServiceGrpc.getAwaitAccessMethod(),
-                                request,
-                                Forwarder.Effect.READ,
-                                context.deadlineAfter(PROPAGATION_MS)))
-                        .handle((answer, thrown) -> id))
+            .map(id ->
+                Async.watched(
+                        forwarder.unary(
+                            Forwarder.Destination.of(id),
+                            BrokerAccessServiceGrpc.getAwaitAccessMethod(),
+                            request,
+                            Forwarder.Effect.READ,
+                            context.deadlineAfter(PROPAGATION_MS)))
+                    .handle((answer, thrown) -> id))
             .toList());
   }
 
@@ -137,7 +136,7 @@ public final class MetadataChanges {
       if (change.validateOnly()) {
         // A leader that has unknowingly lost its majority would see stale metadata.
         return LeaderReads.read(context, MetadataImage.METADATA_GROUP, view -> view)
-            .thenApplyAsync(unused -> validated(), Async.timer(context));
+            .thenApplyAsync(_ -> validated(), Async.timer(context));
       }
       MetadataCommand command;
       try {
@@ -161,11 +160,10 @@ public final class MetadataChanges {
       return context
           .metadataShares()
           .propose(context.image(), command, mayFill())
-          .thenApply(
-              result -> {
-                result.outcome().require();
-                return change.answer().of(result.image(), command, result.index());
-              });
+          .thenApply(result -> {
+            result.outcome().require();
+            return change.answer().of(result.image(), command, result.index());
+          });
     }
 
     private R validated() {
@@ -201,7 +199,7 @@ public final class MetadataChanges {
       return change.validateOnly()
           ? CompletableFuture.completedFuture(answer)
           : Async.watched(imageWaits.until(image -> change.isVisible().test(image, answer)))
-              .handle((unused, thrown) -> answer);
+              .handle((_, thrown) -> answer);
     }
 
     /**

@@ -32,11 +32,10 @@ public record MetadataLeaderCall<Q, R>(
             RetryBudget.of(parts.context(), call.deadline(), ROUTE_MS),
             () -> parts.router().routeMetadata(call.hop()),
             leader -> steps.get())
-        .thenCompose(
-            answer ->
-                effect == Forwarder.Effect.READ
-                    ? CompletableFuture.completedFuture(answer)
-                    : new MetadataChanges(parts).whenCaughtUp(answer, call));
+        .thenCompose(answer ->
+            effect == Forwarder.Effect.READ
+                ? CompletableFuture.completedFuture(answer)
+                : new MetadataChanges(parts).whenCaughtUp(answer, call));
   }
 
   public Deadline deadlineOf(CallContext call) {

@@ -76,7 +76,7 @@ final class OperationWaits {
               (facts, thrown) -> done.complete(Operations.describe(image, facts, operation)));
           return;
         }
-        var unused = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
+        var _ = context.timers().schedule(this::look, LOOK_MS, TimeUnit.MILLISECONDS);
       } catch (BrokerException e) {
         done.completeExceptionally(e);
       } catch (RejectedExecutionException e) {

@@ -137,36 +137,30 @@ final class PartitionRestore {
     CompletableFuture<RestorePartitionResponse> run() {
       return reports
           .ask(PartitionRestoreRules.holders(image, lost.partition()), List.of(raftGroupId))
-          .thenAccept(
-              found -> {
-                PartitionRestoreRules.checkLost(
-                        image, lost, broker -> found.of(broker, raftGroupId))
-                    .require();
-                command.setAssignment(
-                    PartitionRestoreRules.place(image, lost, context::isReachable).value());
-              })
-          .thenCompose(
-              checked ->
-                  bucket
-                      .call(Lane.UPKEEP, store -> readBackup(store, lost))
-                      .exceptionallyCompose(TopicRestores::refusal))
+          .thenAccept(found -> {
+            PartitionRestoreRules.checkLost(image, lost, broker -> found.of(broker, raftGroupId))
+                .require();
+            command.setAssignment(
+                PartitionRestoreRules.place(image, lost, context::isReachable).value());
+          })
+          .thenCompose(checked ->
+              bucket
+                  .call(Lane.UPKEEP, store -> readBackup(store, lost))
+                  .exceptionallyCompose(TopicRestores::refusal))
           .thenCompose(this::plan)
           .thenCompose(planned -> planQueues())
-          .thenCompose(
-              planned ->
-                  groups.rewind(
-                      Map.of(raftGroupId, command.getEndOffset()), request.getValidateOnly()))
-          .thenCompose(
-              rewound -> {
-                response
-                    .setRewoundGroups(rewound)
-                    .setEndOffset(command.getEndOffset())
-                    .addAllBrokerIds(command.getAssignment().getBrokerIdsList())
-                    .setQueueGroups(command.getQueueOffsetsCount());
-                return request.getValidateOnly()
-                    ? CompletableFuture.completedFuture(response.build())
-                    : propose();
-              });
+          .thenCompose(planned ->
+              groups.rewind(Map.of(raftGroupId, command.getEndOffset()), request.getValidateOnly()))
+          .thenCompose(rewound -> {
+            response
+                .setRewoundGroups(rewound)
+                .setEndOffset(command.getEndOffset())
+                .addAllBrokerIds(command.getAssignment().getBrokerIdsList())
+                .setQueueGroups(command.getQueueOffsetsCount());
+            return request.getValidateOnly()
+                ? CompletableFuture.completedFuture(response.build())
+                : propose();
+          });
     }
 
     private CompletableFuture<Void> plan(Backup backup) {
@@ -185,33 +179,28 @@ final class PartitionRestore {
               CreateTopicRequest.getDefaultInstance(),
               source.clusterId(),
               ReplacedPartitions.asTopic(lost.topic(), source.raftGroupId()).build())
-          .thenAccept(
-              plan -> {
-                RestoredTopic.Builder report = plan.report().toBuilder();
-                if (backup.saved().manifest().key().isEmpty() && report.getBytes() == 0) {
-                  // The store has the marker, and the operator confirms the plan.
-                  report.addProblems(
-                      "the object store has no records of "
-                          + request.getTopic()
-                          + "/"
-                          + request.getPartition()
-                          + ", so it goes on empty");
-                }
-                if (report.getIncompletePartitionsCount() > 0) {
-                  report
-                      .clearIncompletePartitions()
-                      .addIncompletePartitions(request.getPartition());
-                }
-                if (report.getRebuiltPartitionsCount() > 0) {
-                  report.clearRebuiltPartitions().addRebuiltPartitions(request.getPartition());
-                }
-                report
-                    .getGapsBuilderList()
-                    .forEach(gap -> gap.setPartition(request.getPartition()));
-                response
-                    .setRestored(report)
-                    .addAllWarnings(TopicWarnings.ofRestore(List.of(plan.report())));
-              });
+          .thenAccept(plan -> {
+            RestoredTopic.Builder report = plan.report().toBuilder();
+            if (backup.saved().manifest().key().isEmpty() && report.getBytes() == 0) {
+              // The store has the marker, and the operator confirms the plan.
+              report.addProblems(
+                  "the object store has no records of "
+                      + request.getTopic()
+                      + "/"
+                      + request.getPartition()
+                      + ", so it goes on empty");
+            }
+            if (report.getIncompletePartitionsCount() > 0) {
+              report.clearIncompletePartitions().addIncompletePartitions(request.getPartition());
+            }
+            if (report.getRebuiltPartitionsCount() > 0) {
+              report.clearRebuiltPartitions().addRebuiltPartitions(request.getPartition());
+            }
+            report.getGapsBuilderList().forEach(gap -> gap.setPartition(request.getPartition()));
+            response
+                .setRestored(report)
+                .addAllWarnings(TopicWarnings.ofRestore(List.of(plan.report())));
+          });
     }
 
     private CompletableFuture<Void> planQueues() {
@@ -222,9 +211,8 @@ final class PartitionRestore {
                   .call(
                       Lane.UPKEEP, store -> savedCluster(store, image.clusterId()).newestCatalog())
                   .exceptionallyCompose(TopicRestores::refusal);
-      return saved.thenAccept(
-          catalog ->
-              command.putAllQueueOffsets(PartitionRestoreRules.queueOffsets(image, lost, catalog)));
+      return saved.thenAccept(catalog ->
+          command.putAllQueueOffsets(PartitionRestoreRules.queueOffsets(image, lost, catalog)));
     }
 
     private CompletableFuture<RestorePartitionResponse> propose() {

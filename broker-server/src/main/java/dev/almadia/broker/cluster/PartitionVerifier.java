@@ -81,15 +81,13 @@ final class PartitionVerifier {
                 .thenCompose(over -> verify(partition, readsObjects, deadline, attempt + 1));
     return reports
         .ask(partition.partition().replicas(), List.of(partition.partition().raftGroupId()))
-        .thenCompose(
-            found ->
-                new Run(partition, deadline)
-                    .compare(found)
-                    .thenCompose(
-                        logs ->
-                            attempt < ATTEMPTS_MAX && wasOnlyCut(logs)
-                                ? again.get()
-                                : segments.verify(partition, found, logs, readsObjects, deadline)));
+        .thenCompose(found ->
+            new Run(partition, deadline)
+                .compare(found)
+                .thenCompose(logs ->
+                    attempt < ATTEMPTS_MAX && wasOnlyCut(logs)
+                        ? again.get()
+                        : segments.verify(partition, found, logs, readsObjects, deadline)));
   }
 
   /**
@@ -141,13 +139,12 @@ final class PartitionVerifier {
       long first = from;
       long last = to;
       return digests(able, first, last)
-          .thenCompose(
-              digests -> {
-                VerifyPartitionResponse answer = answer(first, last, digests);
-                return differ(digests)
-                    ? locate(readable(digests), first, last).thenApply(at -> at.mergeInto(answer))
-                    : CompletableFuture.completedFuture(answer);
-              });
+          .thenCompose(digests -> {
+            VerifyPartitionResponse answer = answer(first, last, digests);
+            return differ(digests)
+                ? locate(readable(digests), first, last).thenApply(at -> at.mergeInto(answer))
+                : CompletableFuture.completedFuture(answer);
+          });
     }
 
     private @Nullable Failure failureOf(
@@ -215,12 +212,11 @@ final class PartitionVerifier {
                 .handle((hash, thrown) -> new Digest(hash, thrown == null ? null : why(thrown))));
       }
       return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
-          .thenApply(
-              done -> {
-                Map<Integer, Digest> digests = new TreeMap<>();
-                calls.forEach((broker, call) -> digests.put(broker, call.join()));
-                return digests;
-              });
+          .thenApply(done -> {
+            Map<Integer, Digest> digests = new TreeMap<>();
+            calls.forEach((broker, call) -> digests.put(broker, call.join()));
+            return digests;
+          });
     }
 
     private CompletableFuture<DigestReplicaResponse> digest(
@@ -246,23 +242,21 @@ final class PartitionVerifier {
     private CompletableFuture<Difference> locate(Set<Integer> brokers, long from, long to) {
       if (from >= to) {
         return digests(brokers, from, from)
-            .thenApply(
-                digests -> {
-                  for (Digest digest : digests.values()) {
-                    if (digest.hash() != null) {
-                      return new Difference(from, digest.hash().getFirstOffset());
-                    }
-                  }
-                  return new Difference(from, 0);
-                });
+            .thenApply(digests -> {
+              for (Digest digest : digests.values()) {
+                if (digest.hash() != null) {
+                  return new Difference(from, digest.hash().getFirstOffset());
+                }
+              }
+              return new Difference(from, 0);
+            });
       }
       long middle = from + (to - from) / 2;
       return digests(brokers, from, middle)
-          .thenCompose(
-              digests ->
-                  differ(digests) || readable(digests).size() < brokers.size()
-                      ? locate(brokers, from, middle)
-                      : locate(brokers, middle + 1, to));
+          .thenCompose(digests ->
+              differ(digests) || readable(digests).size() < brokers.size()
+                  ? locate(brokers, from, middle)
+                  : locate(brokers, middle + 1, to));
     }
 
     private VerifyPartitionResponse answer(long from, long to, Map<Integer, Digest> digests) {
@@ -309,12 +303,11 @@ final class PartitionVerifier {
 
   private static Set<Integer> readable(Map<Integer, Digest> digests) {
     Set<Integer> brokers = new TreeSet<>();
-    digests.forEach(
-        (broker, digest) -> {
-          if (digest.hash() != null) {
-            brokers.add(broker);
-          }
-        });
+    digests.forEach((broker, digest) -> {
+      if (digest.hash() != null) {
+        brokers.add(broker);
+      }
+    });
     return brokers;
   }
 }

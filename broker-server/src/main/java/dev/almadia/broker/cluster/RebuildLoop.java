@@ -53,33 +53,29 @@ final class RebuildLoop {
                 (answers, facts) ->
                     Optional.ofNullable(
                         rebuilds.next(context.image(), facts, DiskReliefLoop.disks(answers))))
-            .thenCompose(
-                command ->
-                    command.map(this::propose).orElse(CompletableFuture.completedFuture(null)))
-            .exceptionally(
-                thrown -> {
-                  LOG.warn(
-                      "could not check for replicas to rebuild: {}",
-                      Async.errorOf(thrown).message());
-                  return null;
-                });
+            .thenCompose(command ->
+                command.map(this::propose).orElse(CompletableFuture.completedFuture(null)))
+            .exceptionally(thrown -> {
+              LOG.warn(
+                  "could not check for replicas to rebuild: {}", Async.errorOf(thrown).message());
+              return null;
+            });
   }
 
   private CompletableFuture<Void> propose(MetadataCommand command) {
     return context
         .proposeMetadata(command)
-        .thenAccept(
-            result -> {
-              if (result.outcome().isRefused()) {
-                LOG.info("a step of a rebuild was refused: {}", result.outcome().error().message());
-              } else if (command.hasStartOperation()) {
-                OperationRecord begun = command.getStartOperation().getOperation();
-                LOG.warn(
-                    "broker {} stays down, so operations/{} rebuilds {} on the others",
-                    begun.getBrokerId(),
-                    result.index(),
-                    Quantities.count(begun.getMovesCount(), "partition"));
-              }
-            });
+        .thenAccept(result -> {
+          if (result.outcome().isRefused()) {
+            LOG.info("a step of a rebuild was refused: {}", result.outcome().error().message());
+          } else if (command.hasStartOperation()) {
+            OperationRecord begun = command.getStartOperation().getOperation();
+            LOG.warn(
+                "broker {} stays down, so operations/{} rebuilds {} on the others",
+                begun.getBrokerId(),
+                result.index(),
+                Quantities.count(begun.getMovesCount(), "partition"));
+          }
+        });
   }
 }

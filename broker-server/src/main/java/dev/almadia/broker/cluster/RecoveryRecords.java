@@ -63,13 +63,12 @@ final class RecoveryRecords {
             .setEnd(OperationEnd.OPERATION_END_FAILED)
             .setMessage(why);
     return Async.watched(record(RecordRecoveryRequest.newBuilder().setEnd(end).build()))
-        .handle(
-            (answer, thrown) -> {
-              if (thrown != null) {
-                LOG.warn("unsafe: could not end the operation", thrown);
-              }
-              return Ok.OK;
-            });
+        .handle((answer, thrown) -> {
+          if (thrown != null) {
+            LOG.warn("unsafe: could not end the operation", thrown);
+          }
+          return Ok.OK;
+        });
   }
 
   private static NoteForced noteOf(String message) {

@@ -114,9 +114,8 @@ final class ReplicaReports {
       boolean isCovered =
           causes.equals(Set.of(InSyncReplicas.State.CATCHING_UP))
               && byBroker.keySet().stream()
-                      .filter(
-                          broker ->
-                              stateOf(broker, raftGroupId, leader) == InSyncReplicas.State.IN_SYNC)
+                      .filter(broker ->
+                          stateOf(broker, raftGroupId, leader) == InSyncReplicas.State.IN_SYNC)
                       .count()
                   >= wanted.size();
       return isCovered ? Set.of() : causes;
@@ -130,16 +129,12 @@ final class ReplicaReports {
           .filter(InSyncReplicas::lacksVerdict)
           .forEach(leader -> goals.merge(leader.getGroupId(), leader.getCommitIndex(), Math::max));
       Map<Integer, List<Long>> behind = new TreeMap<>();
-      byBroker.forEach(
-          (broker, reports) ->
-              reports.values().stream()
-                  .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_FOLLOWER)
-                  .filter(one -> one.getLastIndex() < goals.getOrDefault(one.getGroupId(), 0L))
-                  .forEach(
-                      report ->
-                          behind
-                              .computeIfAbsent(broker, unused -> new ArrayList<>())
-                              .add(report.getGroupId())));
+      byBroker.forEach((broker, reports) ->
+          reports.values().stream()
+              .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_FOLLOWER)
+              .filter(one -> one.getLastIndex() < goals.getOrDefault(one.getGroupId(), 0L))
+              .forEach(report ->
+                  behind.computeIfAbsent(broker, _ -> new ArrayList<>()).add(report.getGroupId())));
       return behind;
     }
 
@@ -147,9 +142,8 @@ final class ReplicaReports {
       Map<Integer, Map<Long, ReplicaReport>> merged = new TreeMap<>();
       byBroker.forEach((broker, reports) -> merged.put(broker, new HashMap<>(reports)));
       for (Reports one : later) {
-        one.byBroker.forEach(
-            (broker, reports) ->
-                merged.computeIfAbsent(broker, unused -> new HashMap<>()).putAll(reports));
+        one.byBroker.forEach((broker, reports) ->
+            merged.computeIfAbsent(broker, _ -> new HashMap<>()).putAll(reports));
       }
       return new Reports(merged, refusals);
     }
@@ -208,24 +202,22 @@ final class ReplicaReports {
     SortedMap<Integer, Obstacle> refusals = new ConcurrentSkipListMap<>();
     CompletableFuture<?>[] calls =
         brokers.stream()
-            .map(
-                broker ->
-                    Async.watched(askOne(broker, request))
-                        .handle(
-                            (answer, thrown) -> {
-                              if (thrown == null) {
-                                context.heardEnds().heard(answer);
-                                answers.put(broker, byRaftGroup(answer.getReplicasList()));
-                                if (!answer.getRefusal().isEmpty()) {
-                                  refusals.put(
-                                      broker,
-                                      answer.hasObstacle()
-                                          ? answer.getObstacle()
-                                          : Obstacles.ofText(answer.getRefusal()));
-                                }
-                              }
-                              return null;
-                            }))
+            .map(broker ->
+                Async.watched(askOne(broker, request))
+                    .handle((answer, thrown) -> {
+                      if (thrown == null) {
+                        context.heardEnds().heard(answer);
+                        answers.put(broker, byRaftGroup(answer.getReplicasList()));
+                        if (!answer.getRefusal().isEmpty()) {
+                          refusals.put(
+                              broker,
+                              answer.hasObstacle()
+                                  ? answer.getObstacle()
+                                  : Obstacles.ofText(answer.getRefusal()));
+                        }
+                      }
+                      return null;
+                    }))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls).thenApply(done -> new Reports(answers, refusals));
   }
@@ -290,12 +282,10 @@ final class ReplicaReports {
             .toList();
     return sizes
         .current(led.stream().map(ReplicaReport.Builder::getGroupId).toList())
-        .thenApply(
-            bytes -> {
-              led.forEach(
-                  report -> report.setLogBytes(bytes.getOrDefault(report.getGroupId(), 0L)));
-              return answer.build();
-            });
+        .thenApply(bytes -> {
+          led.forEach(report -> report.setLogBytes(bytes.getOrDefault(report.getGroupId(), 0L)));
+          return answer.build();
+        });
   }
 
   private CompletableFuture<GetReplicasResponse> withFollowers(GetReplicasResponse.Builder answer) {
@@ -313,12 +303,11 @@ final class ReplicaReports {
         .thenCombine(
             sizes.of(led),
             (all, bytes) -> {
-              asked.forEach(
-                  (i, peers) -> {
-                    ReplicaReport.Builder report = answer.getReplicasBuilder(i);
-                    addFollowers(report, peers.join());
-                    report.setLogBytes(bytes.getOrDefault(report.getGroupId(), 0L));
-                  });
+              asked.forEach((i, peers) -> {
+                ReplicaReport.Builder report = answer.getReplicasBuilder(i);
+                addFollowers(report, peers.join());
+                report.setLogBytes(bytes.getOrDefault(report.getGroupId(), 0L));
+              });
               return answer.build();
             });
   }

@@ -67,31 +67,29 @@ final class SegmentVerifier {
     return Async.all(
             replicas.stream()
                 // The objects are the same for all, so one replica checks them.
-                .map(
-                    replica ->
-                        Async.decided(
-                            check(
-                                replica.getBrokerId(),
-                                request.setListsObjects(replica.getBrokerId() == checker).build(),
-                                deadline)))
+                .map(replica ->
+                    Async.decided(
+                        check(
+                            replica.getBrokerId(),
+                            request.setListsObjects(replica.getBrokerId() == checker).build(),
+                            deadline)))
                 .toList())
-        .thenApply(
-            checks -> {
-              Map<List<Long>, String> digests = new HashMap<>();
-              for (int i = 0; i < checks.size(); i++) {
-                BrokerError error =
-                    errorOf(partition, replicas.get(i).getBrokerId(), checks.get(i), digests);
-                if (error != null) {
-                  replicas.get(i).setFailure(Statuses.toFailure(error));
-                  answer.setEqual(false);
-                } else {
-                  answer
-                      .setSegments(checks.get(i).value().getSegments())
-                      .setSegmentRecords(checks.get(i).value().getRecords());
-                }
-              }
-              return answer.build();
-            });
+        .thenApply(checks -> {
+          Map<List<Long>, String> digests = new HashMap<>();
+          for (int i = 0; i < checks.size(); i++) {
+            BrokerError error =
+                errorOf(partition, replicas.get(i).getBrokerId(), checks.get(i), digests);
+            if (error != null) {
+              replicas.get(i).setFailure(Statuses.toFailure(error));
+              answer.setEqual(false);
+            } else {
+              answer
+                  .setSegments(checks.get(i).value().getSegments())
+                  .setSegmentRecords(checks.get(i).value().getRecords());
+            }
+          }
+          return answer.build();
+        });
   }
 
   private CompletableFuture<CheckSegmentsResponse> check(
@@ -118,7 +116,7 @@ final class SegmentVerifier {
     CheckSegmentsResponse found = check.value();
     String first =
         digests.computeIfAbsent(
-            List.of(found.getVersion(), found.getStartOffset()), unused -> found.getDigest());
+            List.of(found.getVersion(), found.getStartOffset()), _ -> found.getDigest());
     String problem =
         first.equals(found.getDigest())
             ? found.getProblem()

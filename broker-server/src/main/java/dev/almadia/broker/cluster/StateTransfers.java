@@ -61,10 +61,9 @@ public final class StateTransfers {
     EntryId id = new EntryId(request.getCheckpointTerm(), request.getCheckpointIndex());
     StateName name = new StateName(id, request.getCheckpointBytes(), request.getCheckpointCrc32C());
     return raft.readState(request.getGroupId(), name, Ints.saturatedCast(request.getPosition()))
-        .thenApply(
-            piece ->
-                ReadSegmentResponse.newBuilder()
-                    .setPiece(UnsafeByteOperations.unsafeWrap(piece))
-                    .build());
+        .thenApply(piece ->
+            ReadSegmentResponse.newBuilder()
+                .setPiece(UnsafeByteOperations.unsafeWrap(piece))
+                .build());
   }
 }

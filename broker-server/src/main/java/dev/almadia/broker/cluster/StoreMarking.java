@@ -63,12 +63,10 @@ final class StoreMarking {
     return bucket
         .callUnchecked(Lane.UPKEEP, store -> StoreMarker.isIn(store, bucket.keys()))
         .exceptionallyCompose(TopicRestores::refusal)
-        .thenCompose(
-            wasMarked ->
-                probe(!request.getValidateOnly())
-                    .thenApply(
-                        ok ->
-                            MarkObjectStoreResponse.newBuilder().setWasMarked(wasMarked).build()));
+        .thenCompose(wasMarked ->
+            probe(!request.getValidateOnly())
+                .thenApply(
+                    ok -> MarkObjectStoreResponse.newBuilder().setWasMarked(wasMarked).build()));
   }
 
   /** Has every broker read an object that this one has just written. */
@@ -89,25 +87,23 @@ final class StoreMarking {
               store.put(probe, content);
               return Bucket.has(store, probe) && !store.list(keys.top()).isEmpty();
             })
-        .thenCompose(
-            stored ->
-                Async.all(
-                    image.brokers().keySet().stream()
-                        .filter(id -> id != context.brokerId())
-                        .map(id -> Async.decided(ask(id, request)))
-                        .toList()))
-        .thenCompose(
-            answers ->
-                bucket.callUnchecked(
-                    Lane.UPKEEP,
-                    store -> {
-                      store.delete(probe);
-                      answers.forEach(Decision::require);
-                      if (writesMarker) {
-                        StoreMarker.write(store, keys);
-                      }
-                      return Ok.OK;
-                    }))
+        .thenCompose(stored ->
+            Async.all(
+                image.brokers().keySet().stream()
+                    .filter(id -> id != context.brokerId())
+                    .map(id -> Async.decided(ask(id, request)))
+                    .toList()))
+        .thenCompose(answers ->
+            bucket.callUnchecked(
+                Lane.UPKEEP,
+                store -> {
+                  store.delete(probe);
+                  answers.forEach(Decision::require);
+                  if (writesMarker) {
+                    StoreMarker.write(store, keys);
+                  }
+                  return Ok.OK;
+                }))
         .exceptionallyCompose(TopicRestores::refusal);
   }
 
@@ -138,13 +134,12 @@ final class StoreMarking {
     return bucket
         .callUnchecked(
             Lane.UPKEEP, store -> Bucket.has(store, bucket.keys().probe(request.getProbe())))
-        .thenApply(
-            isThere -> {
-              if (!isThere) {
-                throw bucket.error(
-                    "it lacks what another broker has just written; all brokers need the same object-store");
-              }
-              return CheckObjectStoreResponse.getDefaultInstance();
-            });
+        .thenApply(isThere -> {
+          if (!isThere) {
+            throw bucket.error(
+                "it lacks what another broker has just written; all brokers need the same object-store");
+          }
+          return CheckObjectStoreResponse.getDefaultInstance();
+        });
   }
 }

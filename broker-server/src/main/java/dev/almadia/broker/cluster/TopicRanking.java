@@ -48,15 +48,12 @@ final class TopicRanking {
         Ranking.of(request.getOrderBy(), COLUMNS, request.getPageToken(), request.getPageSize())
             .value();
     return sums.of(matching)
-        .thenApply(
-            stats ->
-                answer(
-                    ranking,
-                    matching.stream()
-                        .map(
-                            topic ->
-                                new Row(topic, Objects.requireNonNull(stats.get(topic.name()))))
-                        .toList()));
+        .thenApply(stats ->
+            answer(
+                ranking,
+                matching.stream()
+                    .map(topic -> new Row(topic, Objects.requireNonNull(stats.get(topic.name()))))
+                    .toList()));
   }
 
   private static ListTopicsResponse answer(Ranking<Row> ranking, List<Row> rows) {

@@ -137,15 +137,11 @@ public final class TopicRestores {
     String clusterId = slash < 0 ? context.image().clusterId() : from.substring(0, slash);
     return cluster(FIELD, clusterId, request.getRestoreHistory())
         .thenCompose(cluster -> plan(request, cluster, from.substring(slash + 1)))
-        .thenCompose(
-            plan ->
-                checkStore()
-                    .thenCompose(
-                        ok ->
-                            request.getValidateOnly()
-                                ? CompletableFuture.completedFuture(ok)
-                                : pin(plan))
-                    .thenApply(ok -> plan));
+        .thenCompose(plan ->
+            checkStore()
+                .thenCompose(ok ->
+                    request.getValidateOnly() ? CompletableFuture.completedFuture(ok) : pin(plan))
+                .thenApply(ok -> plan));
   }
 
   /** A metadata leader of version 0.3.0 would ignore a history and the settings of a cluster. */
@@ -158,31 +154,29 @@ public final class TopicRestores {
   /** Reads the catalogs of a cluster that a request names. */
   public CompletableFuture<SavedCluster> cluster(String field, String clusterId, int history) {
     boolean isOwn = clusterId.equals(context.image().clusterId());
-    return read(
-        store ->
-            SavedCluster.read(
-                store, field, clusterId, history, isOwn ? () -> context.image().catalogs() : null));
+    return read(store ->
+        SavedCluster.read(
+            store, field, clusterId, history, isOwn ? () -> context.image().catalogs() : null));
   }
 
   private CompletableFuture<Plan> plan(
       CreateTopicRequest request, SavedCluster cluster, String name) {
     return read(store -> cluster.topic(store, name))
-        .thenCompose(
-            saved ->
-                plan(request, cluster, saved)
-                    .thenCombine(
-                        read(store -> cluster.problems(store, saved)),
-                        (plan, problems) -> {
-                          cluster.checkHistory(plan.report().getHistoriesList());
-                          RestoredTopic report =
-                              plan.report().toBuilder()
-                                  .addAllProblems(problems)
-                                  .addAllWarnings(warnings(cluster))
-                                  .addAllWarnings(warnings(request, saved))
-                                  .build();
-                          checkNotEmpty(request.getRestoreFrom(), plan, report);
-                          return new Plan(plan.request(), plan.pins(), plan.ends(), report);
-                        }));
+        .thenCompose(saved ->
+            plan(request, cluster, saved)
+                .thenCombine(
+                    read(store -> cluster.problems(store, saved)),
+                    (plan, problems) -> {
+                      cluster.checkHistory(plan.report().getHistoriesList());
+                      RestoredTopic report =
+                          plan.report().toBuilder()
+                              .addAllProblems(problems)
+                              .addAllWarnings(warnings(cluster))
+                              .addAllWarnings(warnings(request, saved))
+                              .build();
+                      checkNotEmpty(request.getRestoreFrom(), plan, report);
+                      return new Plan(plan.request(), plan.pins(), plan.ends(), report);
+                    }));
   }
 
   private List<String> warnings(SavedCluster cluster) {
@@ -267,23 +261,21 @@ public final class TopicRestores {
     }
     RetentionLimits limits = RetentionLimits.of(TopicConfigs.withDefaults(topic.getConfig()));
     return readPartitions(cluster, saved, limits)
-        .thenApply(
-            all -> {
-              all.forEach(one -> add(one.report, report));
-              report.addAllWarnings(
-                  RestoreWarning.sentences(
-                      report.getTopic(), all.stream().flatMap(one -> one.warnings.stream())));
-              report.addAllHistories(
-                  cluster.histories(all.stream().map(one -> one.report.getHistoriesList())));
-              Pins pins =
-                  new Pins(
-                      bucket.keys(),
-                      cluster.clusterId(),
-                      all.stream().map(Planned::pin).toList(),
-                      Features.isUsed(Feature.PINNED_RESTORES, context.image()));
-              return new Plan(
-                  create, pins, all.stream().map(Planned::end).toList(), report.build());
-            });
+        .thenApply(all -> {
+          all.forEach(one -> add(one.report, report));
+          report.addAllWarnings(
+              RestoreWarning.sentences(
+                  report.getTopic(), all.stream().flatMap(one -> one.warnings.stream())));
+          report.addAllHistories(
+              cluster.histories(all.stream().map(one -> one.report.getHistoriesList())));
+          Pins pins =
+              new Pins(
+                  bucket.keys(),
+                  cluster.clusterId(),
+                  all.stream().map(Planned::pin).toList(),
+                  Features.isUsed(Feature.PINNED_RESTORES, context.image()));
+          return new Plan(create, pins, all.stream().map(Planned::end).toList(), report.build());
+        });
   }
 
   private CompletableFuture<List<Planned>> readPartitions(
@@ -291,20 +283,19 @@ public final class TopicRestores {
     long nowMs = context.wallMillis();
     Function<List<Integer>, CompletableFuture<List<Planned>>> readSome =
         numbers ->
-            read(
-                store -> {
-                  List<Planned> some = new ArrayList<>();
-                  for (int number : numbers) {
-                    SavedPartition one = cluster.partition(store, saved, number);
-                    some.add(
-                        new Planned(
-                            Pins.Pin.of(one),
-                            TieringRules.restoredEnd(one.manifest().list()),
-                            one.report(number, limits, nowMs),
-                            one.warnings()));
-                  }
-                  return some;
-                });
+            read(store -> {
+              List<Planned> some = new ArrayList<>();
+              for (int number : numbers) {
+                SavedPartition one = cluster.partition(store, saved, number);
+                some.add(
+                    new Planned(
+                        Pins.Pin.of(one),
+                        TieringRules.restoredEnd(one.manifest().list()),
+                        one.report(number, limits, nowMs),
+                        one.warnings()));
+              }
+              return some;
+            });
     List<Integer> numbers = IntStream.range(0, saved.getGroupIdsCount()).boxed().toList();
     List<Planned> all = new ArrayList<>();
     return Async.inTurn(

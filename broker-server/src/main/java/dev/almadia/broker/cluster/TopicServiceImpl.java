@@ -185,15 +185,14 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
                     .setTopic(Topic.newBuilder().setTopic(name).setPartitions(partitions))
                     .setSources(SettingSources.newBuilder().addCluster(TopicImage.PARTITIONS))
                     .build()))
-        .whenComplete(
-            (created, thrown) -> {
-              BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
-              if (thrown == null) {
-                LOG.info("created topic {} at its first use", name);
-              } else if (error != null && error.reason() != ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
-                LOG.warn("cannot create topic {} at its first use: {}", name, error.message());
-              }
-            });
+        .whenComplete((created, thrown) -> {
+          BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
+          if (thrown == null) {
+            LOG.info("created topic {} at its first use", name);
+          } else if (error != null && error.reason() != ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
+            LOG.warn("cannot create topic {} at its first use: {}", name, error.message());
+          }
+        });
   }
 
   private CompletableFuture<CreateTopicResponse> startCreation(CreateTopicRequest request) {
@@ -331,10 +330,9 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     Answers.sendWhenDone(
         out,
         imageWith(request.getTopic(), 0)
-            .thenApply(
-                image ->
-                    TopicSources.described(
-                        TopicQueries.topic(image, request.getTopic()).value(), image))
+            .thenApply(image ->
+                TopicSources.described(
+                    TopicQueries.topic(image, request.getTopic()).value(), image))
             .thenApply(topic -> GetTopicResponse.newBuilder().setTopic(topic).build()));
   }
 
@@ -385,14 +383,13 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
         imageWith(request.getTopic(), 0)
             .thenApply(
                 image -> TopicQueries.listPartitions(image, request, visible::seesTopic).value())
-            .thenCompose(
-                page ->
-                    reported(
-                        page.items(),
-                        found ->
-                            request.getOrderBy().isEmpty()
-                                ? list(page, found)
-                                : PartitionRanking.list(request, page.items(), found))));
+            .thenCompose(page ->
+                reported(
+                    page.items(),
+                    found ->
+                        request.getOrderBy().isEmpty()
+                            ? list(page, found)
+                            : PartitionRanking.list(request, page.items(), found))));
   }
 
   private ListPartitionsResponse list(Page<PartitionOfTopic> page, ReplicaReports.Reports reports) {

@@ -119,17 +119,13 @@ final class UnsafeRecovery {
     // The timer leaves the gRPC context of a forwarded call: these questions are this broker's own.
     return Async.startOn(
             Async.timer(context), () -> reports.askWithLastEntries(unasked.survivors()))
-        .thenApply(
-            found ->
-                RecoveryPlan.of(new LostDisks(image, named, linked, withSlowOnes(found))).value())
-        .thenCompose(
-            plan ->
-                request.getValidateOnly()
-                    ? preview(plan)
-                        .thenApply(shown -> RecoveryPages.ofPlan(request, shown, bytesMax))
-                    : Async.ifAccepted(
-                        CallRights.check(client),
-                        ok -> runOrForward(request, plan, call, bytesMax)));
+        .thenApply(found ->
+            RecoveryPlan.of(new LostDisks(image, named, linked, withSlowOnes(found))).value())
+        .thenCompose(plan ->
+            request.getValidateOnly()
+                ? preview(plan).thenApply(shown -> RecoveryPages.ofPlan(request, shown, bytesMax))
+                : Async.ifAccepted(
+                    CallRights.check(client), ok -> runOrForward(request, plan, call, bytesMax)));
   }
 
   /**
@@ -182,11 +178,10 @@ final class UnsafeRecovery {
     Map<Integer, Map<Long, ReplicaReport>> all = new TreeMap<>();
     found.byBroker().forEach((broker, held) -> all.put(broker, new TreeMap<>(held)));
     for (Map<Long, ReplicaReport> held : all.values()) {
-      held.replaceAll(
-          (id, report) ->
-              report.getProblem().equals(LastEntries.BEING_WRITTEN)
-                  ? report.toBuilder().clearProblem().build()
-                  : report);
+      held.replaceAll((id, report) ->
+          report.getProblem().equals(LastEntries.BEING_WRITTEN)
+              ? report.toBuilder().clearProblem().build()
+              : report);
     }
     return all;
   }
@@ -227,38 +222,31 @@ final class UnsafeRecovery {
         .thenCompose(kept -> forceMetadata(plan))
         .thenCompose(
             ok -> records.begin(plan.start(call.requestedBy()), plan.disks().image().disks()))
-        .thenCompose(
-            operationId ->
-                forcePartitions(plan, report)
-                    .thenCompose(
-                        ok ->
-                            Async.waitAtMost(
-                                context, finish(plan, call, report, operationId), ANSWER_MS, Ok.OK))
-                    .thenCompose(ok -> collector.gather())
-                    .thenApply(
-                        facts ->
-                            report
-                                .show()
-                                .setOperation(operation(facts, operationId, report))
-                                .build()));
+        .thenCompose(operationId ->
+            forcePartitions(plan, report)
+                .thenCompose(ok ->
+                    Async.waitAtMost(
+                        context, finish(plan, call, report, operationId), ANSWER_MS, Ok.OK))
+                .thenCompose(ok -> collector.gather())
+                .thenApply(facts ->
+                    report.show().setOperation(operation(facts, operationId, report)).build()));
   }
 
   private CompletableFuture<Ok> forceMetadata(RecoveryPlan plan) {
     var unless = ForceGroupsRequest.newBuilder().addAllLostBrokerIds(plan.disks().down()).build();
     return forced
         .forceAll(plan.metadata(), unless)
-        .thenCompose(
-            problems ->
-                problems.isEmpty()
-                    ? CompletableFuture.completedFuture(Ok.OK)
-                    : Async.refused(
-                        ClusterErrors.quorumAtRisk(
-                            "The metadata group could not be forced ("
-                                + problems.get(MetadataImage.METADATA_GROUP)
-                                + "), so nothing was done; make sure that the lost brokers are down,"
-                                + " and review the plan again",
-                            "metadata",
-                            1)));
+        .thenCompose(problems ->
+            problems.isEmpty()
+                ? CompletableFuture.completedFuture(Ok.OK)
+                : Async.refused(
+                    ClusterErrors.quorumAtRisk(
+                        "The metadata group could not be forced ("
+                            + problems.get(MetadataImage.METADATA_GROUP)
+                            + "), so nothing was done; make sure that the lost brokers are down,"
+                            + " and review the plan again",
+                        "metadata",
+                        1)));
   }
 
   /** The lost brokers may be connected by now, on the new disks that have waited. */
@@ -278,31 +266,29 @@ final class UnsafeRecovery {
         .thenCompose(done -> Async.waitAtMost(context, rewinds.run(others), REWIND_MS, Ok.OK))
         .thenCompose(ok -> forced.forceAll(others, unless))
         .thenAccept(problems::putAll)
-        .thenApply(
-            done -> {
-              problems.forEach(report::failed);
-              if (!partitions.isEmpty() || !plan.metadata().isEmpty()) {
-                records.note(
-                    (partitions.size() - problems.size())
-                        + " of "
-                        + (partitions.size() == 1
-                            ? "1 partition was"
-                            : partitions.size() + " partitions were")
-                        + " forced");
-              }
-              return Ok.OK;
-            });
+        .thenApply(done -> {
+          problems.forEach(report::failed);
+          if (!partitions.isEmpty() || !plan.metadata().isEmpty()) {
+            records.note(
+                (partitions.size() - problems.size())
+                    + " of "
+                    + (partitions.size() == 1
+                        ? "1 partition was"
+                        : partitions.size() + " partitions were")
+                    + " forced");
+          }
+          return Ok.OK;
+        });
   }
 
   private CompletableFuture<Ok> finish(
       RecoveryPlan plan, CallContext call, RecoveryReport report, long operationId) {
     return fresh
         .run(plan, call, report)
-        .thenCompose(
-            ok ->
-                report.hasFailures() && Features.isUsed(Feature.DISK_RECOVERY, plan.disks().image())
-                    ? records.fail(operationId, report.failures())
-                    : CompletableFuture.completedFuture(ok));
+        .thenCompose(ok ->
+            report.hasFailures() && Features.isUsed(Feature.DISK_RECOVERY, plan.disks().image())
+                ? records.fail(operationId, report.failures())
+                : CompletableFuture.completedFuture(ok));
   }
 
   /** The id is 0 if the feature level allows no operation. The recovery is over then. */

@@ -123,7 +123,7 @@ final class ConfigValues {
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }
-    var unused = certificates(Setting.OBJECT_TLS_CA);
+    var _ = certificates(Setting.OBJECT_TLS_CA);
     return new ObjectStoreConfig(
         address,
         bytes(Setting.OBJECT_CACHE_BYTES, 32 * MIB, 64 * GIB),

@@ -59,9 +59,8 @@ public final class DevSettings {
   public static void formCluster(List<Map<String, String>> brokers) {
     String initial =
         brokers.stream()
-            .map(
-                one ->
-                    one.get(Setting.BROKER_ID.key()) + "=" + one.get(Setting.INTERNAL_LISTEN.key()))
+            .map(one ->
+                one.get(Setting.BROKER_ID.key()) + "=" + one.get(Setting.INTERNAL_LISTEN.key()))
             .collect(Collectors.joining(","));
     brokers.forEach(one -> one.putIfAbsent(Setting.INITIAL_BROKERS.key(), initial));
   }

@@ -20,10 +20,9 @@ public record Endpoint(String host, int port) {
    */
   public static Endpoint parse(String text) {
     Addresses.mistakeIn(text)
-        .ifPresent(
-            mistake -> {
-              throw new IllegalArgumentException(mistake);
-            });
+        .ifPresent(mistake -> {
+          throw new IllegalArgumentException(mistake);
+        });
     int colon = text.lastIndexOf(':');
     if (colon == 0) {
       throw new IllegalArgumentException(

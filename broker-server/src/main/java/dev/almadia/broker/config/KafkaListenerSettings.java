@@ -4,6 +4,7 @@ package dev.almadia.broker.config;
 import dev.almadia.broker.config.KafkaConfig.Listener;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +26,7 @@ record KafkaListenerSettings(ConfigValues values) {
   List<Listener> read() throws ConfigException {
     String listen = values.required(Setting.KAFKA_LISTEN);
     if (listen.equalsIgnoreCase("off")) {
-      var unused = proxied(Set.of());
+      var _ = proxied(Set.of());
       return List.of();
     }
     Map<String, String> addresses =
@@ -56,7 +57,7 @@ record KafkaListenerSettings(ConfigValues values) {
       listeners.add(
           new Listener(name, bound, told, proxied.contains(name), plaintext.contains(name)));
     }
-    return listeners;
+    return Collections.unmodifiableList(listeners);
   }
 
   private Map<String, String> advertised(Set<String> names) throws ConfigException {

@@ -33,7 +33,7 @@ public final class Refusals {
   }
 
   public synchronized void note(String resource, String message) {
-    OfResource known = byResource.computeIfAbsent(resource, unused -> new OfResource());
+    OfResource known = byResource.computeIfAbsent(resource, _ -> new OfResource());
     known.message = message;
     known.unloggedCount++;
   }

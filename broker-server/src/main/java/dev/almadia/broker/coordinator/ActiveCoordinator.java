@@ -181,19 +181,17 @@ final class ActiveCoordinator {
     List<GroupCommand> commands = reconciler.turn(machine, image, now);
     reconciler
         .overLimit()
-        .forEach(
-            (group, leftOut) ->
-                LOG.error(
-                    "Group '{}' does not read its {} newest partitions: its limit is {}. Divide its topics among several groups",
-                    SafeText.of(group),
-                    leftOut,
-                    FrozenLimits.PARTITIONS_OF_GROUP_MAX));
+        .forEach((group, leftOut) ->
+            LOG.error(
+                "Group '{}' does not read its {} newest partitions: its limit is {}. Divide its topics among several groups",
+                SafeText.of(group),
+                leftOut,
+                FrozenLimits.PARTITIONS_OF_GROUP_MAX));
     plans
         .entrySet()
-        .removeIf(
-            plan ->
-                (reconciler.isPlanned(machine, plan.getKey()) && plan.getValue().complete(true))
-                    || plan.getValue().isDone());
+        .removeIf(plan ->
+            (reconciler.isPlanned(machine, plan.getKey()) && plan.getValue().complete(true))
+                || plan.getValue().isDone());
     return commands;
   }
 
@@ -222,7 +220,7 @@ final class ActiveCoordinator {
     }
     reconciler.renewLease(group, memberId, request.getMemberEpoch(), nowMs);
     reconciler.renewRevocations(group, request.getRevokingSessionIdsList(), nowMs);
-    Map<String, MemberReport> said = reports.computeIfAbsent(group, unused -> new HashMap<>());
+    Map<String, MemberReport> said = reports.computeIfAbsent(group, _ -> new HashMap<>());
     if (said.size() >= REPORTS_MAX) {
       said.clear();
     }
@@ -243,7 +241,7 @@ final class ActiveCoordinator {
 
   /** Parks a watch until the group changes. It replaces the member's previous watch. */
   void await(WatchMemberRequest request, CompletableFuture<WatchMemberResponse> answer) {
-    List<Watch> waiting = watches.computeIfAbsent(request.getGroup(), unused -> new ArrayList<>());
+    List<Watch> waiting = watches.computeIfAbsent(request.getGroup(), _ -> new ArrayList<>());
     waiting.removeIf(
         watch -> watch.answer().isDone() || watch.memberId().equals(request.getMemberId()));
     waiting.add(new Watch(request.getMemberId(), request.getMemberEpoch(), answer));

@@ -95,11 +95,10 @@ final class CheckedGroupCalls {
     return calls
         .read(group, deadline)
         .thenApply(this::withVisibleTopics)
-        .thenCompose(
-            read ->
-                read.getGroupsCount() > 0
-                    ? CompletableFuture.completedFuture(read)
-                    : notFound(group, deadline));
+        .thenCompose(read ->
+            read.getGroupsCount() > 0
+                ? CompletableFuture.completedFuture(read)
+                : notFound(group, deadline));
   }
 
   /** Reads a group; returns an empty one if it does not exist. */
@@ -107,17 +106,16 @@ final class CheckedGroupCalls {
     return calls
         .read(group, deadline)
         .thenApply(this::withVisibleTopics)
-        .thenApply(
-            read -> {
-              if (read.getGroupsCount() == 0 && read.getFull()) {
-                throw new BrokerException(
-                    GroupErrors.limit(
-                        group, "groups of a coordinator", FrozenLimits.GROUPS_OF_COORDINATOR_MAX));
-              }
-              return read.getGroupsCount() > 0
-                  ? read.getGroups(0)
-                  : GroupRecord.newBuilder().setGroup(group).build();
-            });
+        .thenApply(read -> {
+          if (read.getGroupsCount() == 0 && read.getFull()) {
+            throw new BrokerException(
+                GroupErrors.limit(
+                    group, "groups of a coordinator", FrozenLimits.GROUPS_OF_COORDINATOR_MAX));
+          }
+          return read.getGroupsCount() > 0
+              ? read.getGroups(0)
+              : GroupRecord.newBuilder().setGroup(group).build();
+        });
   }
 
   /** The summaries of all groups and their last measured lags, by name. */
@@ -135,22 +133,21 @@ final class CheckedGroupCalls {
       ReadGroupsRequest request, int count, @Nullable Deadline deadline) {
     return calls
         .readAll(request.toBuilder().setLimit(count / 8 + 16).build(), deadline)
-        .thenCompose(
-            all -> {
-              Listing listing = byName(all);
-              Optional<String> completeUntil =
-                  all.stream()
-                      .filter(ReadGroupsResponse::getTruncated)
-                      .map(one -> one.getGroups(one.getGroupsCount() - 1).getGroup())
-                      .min(Comparator.naturalOrder());
-              completeUntil.ifPresent(last -> listing.groups().tailMap(last, false).clear());
-              // Coordinators of earlier versions send all their groups.
-              listing.groups().headMap(request.getAfter(), true).clear();
-              listing.groups().keySet().removeIf(name -> !name.contains(request.getFilter()));
-              return completeUntil.isEmpty() || listing.groups().size() > count
-                  ? CompletableFuture.completedFuture(listing)
-                  : readAll(request, deadline);
-            });
+        .thenCompose(all -> {
+          Listing listing = byName(all);
+          Optional<String> completeUntil =
+              all.stream()
+                  .filter(ReadGroupsResponse::getTruncated)
+                  .map(one -> one.getGroups(one.getGroupsCount() - 1).getGroup())
+                  .min(Comparator.naturalOrder());
+          completeUntil.ifPresent(last -> listing.groups().tailMap(last, false).clear());
+          // Coordinators of earlier versions send all their groups.
+          listing.groups().headMap(request.getAfter(), true).clear();
+          listing.groups().keySet().removeIf(name -> !name.contains(request.getFilter()));
+          return completeUntil.isEmpty() || listing.groups().size() > count
+              ? CompletableFuture.completedFuture(listing)
+              : readAll(request, deadline);
+        });
   }
 
   private Listing byName(List<ReadGroupsResponse> all) {
@@ -168,30 +165,28 @@ final class CheckedGroupCalls {
   CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline) {
     return CallRights.within(
             call, () -> calls.change(command.toBuilder().setOwner(principal).build(), deadline))
-        .thenCompose(
-            result -> {
-              if (!result.hasFailure()) {
-                return CompletableFuture.completedFuture(result);
-              }
-              BrokerError error = Statuses.errorOf(result.getFailure());
-              return error.reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND
-                  ? notFound(command.getGroup(), deadline)
-                  : CompletableFuture.failedFuture(new BrokerException(error));
-            });
+        .thenCompose(result -> {
+          if (!result.hasFailure()) {
+            return CompletableFuture.completedFuture(result);
+          }
+          BrokerError error = Statuses.errorOf(result.getFailure());
+          return error.reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND
+              ? notFound(command.getGroup(), deadline)
+              : CompletableFuture.failedFuture(new BrokerException(error));
+        });
   }
 
   private <T> CompletableFuture<T> notFound(String group, @Nullable Deadline deadline) {
     // Years of idle groups would make each miss slow. A name that is meant is most likely in use.
     var recent = ReadGroupsRequest.newBuilder().setRecentAtMs(Long.MAX_VALUE);
     return Async.watched(readAll(recent.build(), deadline))
-        .handle(
-            (all, thrown) -> {
-              String near =
-                  all == null
-                      ? null
-                      : NearNames.nearest(group, all.groups().keySet(), visible::seesGroup);
-              throw new BrokerException(notFound(group, near));
-            });
+        .handle((all, thrown) -> {
+          String near =
+              all == null
+                  ? null
+                  : NearNames.nearest(group, all.groups().keySet(), visible::seesGroup);
+          throw new BrokerException(notFound(group, near));
+        });
   }
 
   private static BrokerError notFound(String group, @Nullable String near) {

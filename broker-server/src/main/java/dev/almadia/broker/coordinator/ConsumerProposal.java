@@ -142,13 +142,12 @@ final class ConsumerProposal implements Proposal {
     CompletableFuture<Boolean> planned = coordinator.awaitPlan(request.getGroup());
     Async.schedule(broker, () -> planned.complete(false), PLAN_WAIT_MS);
     Async.detach(
-        planned.thenRun(
-            () ->
-                broker
-                    .raft()
-                    .propose(
-                        coordinator.raftGroupId(),
-                        new ConsumerProposal(broker, coordinator, again.build(), second))));
+        planned.thenRun(() ->
+            broker
+                .raft()
+                .propose(
+                    coordinator.raftGroupId(),
+                    new ConsumerProposal(broker, coordinator, again.build(), second))));
     Async.whenDone(
         second,
         (last, thrown) -> answer.complete(withAssignment(Objects.requireNonNull(last), response)));

@@ -112,7 +112,7 @@ public final class CoordinatorCapacities {
   /** Begins to count for a replica, in place of an earlier one. */
   public Capacity open(long coordinator) {
     close(coordinator);
-    return replicas.computeIfAbsent(coordinator, unused -> new Replica());
+    return replicas.computeIfAbsent(coordinator, _ -> new Replica());
   }
 
   /** Releases what a replica holds. Its shard may still apply entries, which count nothing. */
@@ -189,11 +189,8 @@ public final class CoordinatorCapacities {
         }
       }
       growth.amounts().forEach((resource, amount) -> count(resource, growth.owner(), amount));
-      return Decision.accept(
-          () ->
-              growth
-                  .amounts()
-                  .forEach((resource, amount) -> count(resource, growth.owner(), -amount)));
+      return Decision.accept(() ->
+          growth.amounts().forEach((resource, amount) -> count(resource, growth.owner(), -amount)));
     }
 
     @Override
@@ -220,11 +217,10 @@ public final class CoordinatorCapacities {
         // Callers without credentials reach the frozen limit, which the state machine checks.
         case GROUPS, PRODUCERS, IDS, ID_NAME_BYTES, MARKERS, RANGES, OUTCOMES ->
             checkShare(resource, owner, owner.isEmpty() ? 0 : amount)
-                .then(
-                    ok ->
-                        has < ORDINARY_COUNT
-                            ? Decision.ok()
-                            : checkTransactions(owner, amount * bytesEach(resource)));
+                .then(ok ->
+                    has < ORDINARY_COUNT
+                        ? Decision.ok()
+                        : checkTransactions(owner, amount * bytesEach(resource)));
       };
     }
 
@@ -243,7 +239,7 @@ public final class CoordinatorCapacities {
           || !excess.tryTake(owner, bytes)) {
         return room;
       }
-      granted.computeIfAbsent(owner, unused -> new TreeMap<>()).put(growth.group(), total);
+      granted.computeIfAbsent(owner, _ -> new TreeMap<>()).put(growth.group(), total);
       return Decision.ok();
     }
 

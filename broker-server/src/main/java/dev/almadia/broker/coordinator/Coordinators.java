@@ -138,11 +138,10 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
   @Override
   public CompletableFuture<ReadGroupsResponse> read(String group, @Nullable Deadline deadline) {
     return topicExists()
-        .thenCompose(
-            there ->
-                there
-                    ? sendRead(group, deadline)
-                    : CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance()));
+        .thenCompose(there ->
+            there
+                ? sendRead(group, deadline)
+                : CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance()));
   }
 
   private CompletableFuture<ReadGroupsResponse> sendRead(
@@ -158,11 +157,8 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
   public CompletableFuture<List<ReadGroupsResponse>> readAll(
       ReadGroupsRequest listing, @Nullable Deadline deadline) {
     return topicExists()
-        .thenCompose(
-            there ->
-                there
-                    ? sendReadAll(listing, deadline)
-                    : CompletableFuture.completedFuture(List.of()));
+        .thenCompose(there ->
+            there ? sendReadAll(listing, deadline) : CompletableFuture.completedFuture(List.of()));
   }
 
   private CompletableFuture<List<ReadGroupsResponse>> sendReadAll(

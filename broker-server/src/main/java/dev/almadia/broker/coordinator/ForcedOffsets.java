@@ -70,27 +70,23 @@ public final class ForcedOffsets {
       String name, Function<GroupRecord, List<OffsetToCommit>> choose, int tries) {
     return groups
         .read(name, null)
-        .thenCompose(
-            read -> {
-              GroupRecord group =
-                  read.getGroupsCount() > 0 ? read.getGroups(0) : GroupRecord.getDefaultInstance();
-              return Async.inTurn(
-                  broker,
-                  Lists.partition(choose.apply(group), BATCH),
-                  batch ->
-                      groups
-                          .change(
-                              commandOf(group, batch, broker.image()).setGroup(name).build(), null)
-                          .thenAccept(result -> check(name, result)));
-            })
-        .exceptionallyCompose(
-            thrown ->
-                tries > 1
-                        && Statuses.unwrap(thrown) instanceof BrokerException e
-                        && OTHER_MEMBERS.contains(e.error().reason())
-                    ? Async.pause(broker, PAUSE_MS)
-                        .thenCompose(over -> set(name, choose, tries - 1))
-                    : CompletableFuture.failedFuture(thrown));
+        .thenCompose(read -> {
+          GroupRecord group =
+              read.getGroupsCount() > 0 ? read.getGroups(0) : GroupRecord.getDefaultInstance();
+          return Async.inTurn(
+              broker,
+              Lists.partition(choose.apply(group), BATCH),
+              batch ->
+                  groups
+                      .change(commandOf(group, batch, broker.image()).setGroup(name).build(), null)
+                      .thenAccept(result -> check(name, result)));
+        })
+        .exceptionallyCompose(thrown ->
+            tries > 1
+                    && Statuses.unwrap(thrown) instanceof BrokerException e
+                    && OTHER_MEMBERS.contains(e.error().reason())
+                ? Async.pause(broker, PAUSE_MS).thenCompose(over -> set(name, choose, tries - 1))
+                : CompletableFuture.failedFuture(thrown));
   }
 
   /**

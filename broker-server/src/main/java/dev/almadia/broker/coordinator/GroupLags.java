@@ -65,17 +65,16 @@ final class GroupLags {
     }
     return offsetLookup
         .find(wanted, call, BUDGET_MS)
-        .thenApply(
-            found -> {
-              List<GroupLag> lags = new ArrayList<>();
-              int next = 0;
-              for (Read read : reads) {
-                PartitionRecord one = read.partition;
-                boolean isKnown = GroupDescriptions.partitionOf(one.getSource(), image) != null;
-                lags.add(isKnown ? lag(read, found.get(next++)) : unknown(one, image));
-              }
-              return lags;
-            });
+        .thenApply(found -> {
+          List<GroupLag> lags = new ArrayList<>();
+          int next = 0;
+          for (Read read : reads) {
+            PartitionRecord one = read.partition;
+            boolean isKnown = GroupDescriptions.partitionOf(one.getSource(), image) != null;
+            lags.add(isKnown ? lag(read, found.get(next++)) : unknown(one, image));
+          }
+          return lags;
+        });
   }
 
   private static Position positionOf(Read read) {

@@ -129,22 +129,20 @@ public final class GroupRewinds implements GroupRewinder {
     List<Long> topicIds = sources.stream().map(GroupSource::getTopicId).distinct().toList();
     return groups
         .readAll(topicIds.size() == 1 ? topicIds.get(0) : 0, null)
-        .thenCompose(
-            all ->
-                Async.inTurn(
-                    broker,
-                    all.stream()
-                        .flatMap(one -> one.getGroupsList().stream())
-                        .map(GroupRecord::getGroup)
-                        .toList(),
-                    name ->
-                        groups
-                            .read(name, null)
-                            .thenCompose(
-                                read ->
-                                    Async.inTurn(
-                                        broker,
-                                        read.getGroupsList(),
-                                        group -> step.apply(group, read.getReportsList())))));
+        .thenCompose(all ->
+            Async.inTurn(
+                broker,
+                all.stream()
+                    .flatMap(one -> one.getGroupsList().stream())
+                    .map(GroupRecord::getGroup)
+                    .toList(),
+                name ->
+                    groups
+                        .read(name, null)
+                        .thenCompose(read ->
+                            Async.inTurn(
+                                broker,
+                                read.getGroupsList(),
+                                group -> step.apply(group, read.getReportsList())))));
   }
 }

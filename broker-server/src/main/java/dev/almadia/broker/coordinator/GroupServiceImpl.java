@@ -119,21 +119,18 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
     int pageSize = size == 0 ? PageRules.SIZE_DEFAULT : size;
     Answers.sendWhenDone(
         out,
-        topicId.thenCompose(
-            id -> {
-              var listing =
-                  ReadGroupsRequest.newBuilder().setTopicId(id).setFilter(request.getFilter());
-              return request.getOrderBy().isEmpty()
-                  ? groups
-                      .readFirst(
-                          listing.setAfter(request.getPageToken()).build(),
-                          pageSize,
-                          call.deadline())
-                      .thenApply(first -> page(request, first, pageSize))
-                  : groups
-                      .readAll(listing.build(), call.deadline())
-                      .thenApply(all -> ranked(request, all));
-            }));
+        topicId.thenCompose(id -> {
+          var listing =
+              ReadGroupsRequest.newBuilder().setTopicId(id).setFilter(request.getFilter());
+          return request.getOrderBy().isEmpty()
+              ? groups
+                  .readFirst(
+                      listing.setAfter(request.getPageToken()).build(), pageSize, call.deadline())
+                  .thenApply(first -> page(request, first, pageSize))
+              : groups
+                  .readAll(listing.build(), call.deadline())
+                  .thenApply(all -> ranked(request, all));
+        }));
   }
 
   private static BrokerException refused(String field, String value, String rule) {
@@ -197,10 +194,9 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
         out,
         groups
             .read(request.getGroup(), call.getDeadline())
-            .thenCompose(
-                read ->
-                    GroupDescriptions.imageFor(read.getGroups(0), broker, call)
-                        .thenApply(image -> withKafkaMembers(read)))
+            .thenCompose(read ->
+                GroupDescriptions.imageFor(read.getGroups(0), broker, call)
+                    .thenApply(image -> withKafkaMembers(read)))
             .thenApply(groups::withVisibleTopics)
             .thenCompose(read -> described(read, request.getIncludeLag(), paging, call))
             .thenApply(part -> paging.page(part, GrpcServers.SEND_BYTES_MAX))

@@ -55,17 +55,15 @@ final class GroupSums {
         total.setUnknownPartitions(total.getUnknownPartitions() + 1);
       } else {
         add(total, lag);
-        add(topics.computeIfAbsent(topic, unused -> LagSummary.newBuilder()), lag);
+        add(topics.computeIfAbsent(topic, _ -> LagSummary.newBuilder()), lag);
       }
     }
-    topics.forEach(
-        (topic, lag) -> {
-          long idleMs =
-              read.contains(topic) ? 0 : idleMs(nowMs, committedMs.getOrDefault(topic, 0L));
-          ofTopic.accept(
-              new GroupLagMeters.Lag(
-                  name(), topic, lag.getRecords(), lag.getTimeMs() / 1e3, idleMs / 1e3));
-        });
+    topics.forEach((topic, lag) -> {
+      long idleMs = read.contains(topic) ? 0 : idleMs(nowMs, committedMs.getOrDefault(topic, 0L));
+      ofTopic.accept(
+          new GroupLagMeters.Lag(
+              name(), topic, lag.getRecords(), lag.getTimeMs() / 1e3, idleMs / 1e3));
+    });
     if (group.getMembersCount() == 0) {
       total.setIdleMs(idleMs(nowMs, committedMs.values().stream().reduce(0L, Math::max)));
     }

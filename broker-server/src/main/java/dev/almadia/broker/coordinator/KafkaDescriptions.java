@@ -91,13 +91,10 @@ final class KafkaDescriptions {
     return found.values().stream()
         .map(stored -> current(stored.getGroup(), stored, kafka))
         .filter(Objects::nonNull)
-        .map(
-            group ->
-                group.hasKafka()
-                    ? group.toBuilder()
-                        .setKafka(group.getKafka().toBuilder().clearMembers())
-                        .build()
-                    : group)
+        .map(group ->
+            group.hasKafka()
+                ? group.toBuilder().setKafka(group.getKafka().toBuilder().clearMembers()).build()
+                : group)
         .toList();
   }
 

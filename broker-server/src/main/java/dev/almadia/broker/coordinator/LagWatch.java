@@ -129,11 +129,10 @@ final class LagWatch {
     for (T item : items) {
       done =
           done.thenCompose(before -> step.apply(item))
-              .exceptionally(
-                  thrown -> {
-                    LOG.debug("some groups were not measured: {}", Async.errorOf(thrown).message());
-                    return null;
-                  });
+              .exceptionally(thrown -> {
+                LOG.debug("some groups were not measured: {}", Async.errorOf(thrown).message());
+                return null;
+              });
     }
     return done;
   }
@@ -156,16 +155,15 @@ final class LagWatch {
       ReadGroupsRequest all = ReadGroupsRequest.newBuilder().setCoordinator(number).build();
       return coordinators
           .read(all.toBuilder().setRecentAtMs(broker.wallMillis()).build())
-          .thenCompose(
-              listing -> {
-                unmeasuredGroups += Math.max(0, listing.getGroupCount() - listing.getGroupsCount());
-                return inTurn(
-                    batches(listing),
-                    names ->
-                        coordinators
-                            .read(all.toBuilder().addAllGroups(names).build())
-                            .thenComposeAsync(this::measureBatch, broker.timers()));
-              });
+          .thenCompose(listing -> {
+            unmeasuredGroups += Math.max(0, listing.getGroupCount() - listing.getGroupsCount());
+            return inTurn(
+                batches(listing),
+                names ->
+                    coordinators
+                        .read(all.toBuilder().addAllGroups(names).build())
+                        .thenComposeAsync(this::measureBatch, broker.timers()));
+          });
     }
 
     private List<List<String>> batches(ReadGroupsResponse listing) {
@@ -191,12 +189,11 @@ final class LagWatch {
           read.getGroupsList().stream().map(one -> new GroupSums(one, image)).toList();
       return lags.of(
               groups.stream().flatMap(one -> one.reads().stream()).toList(), image, Context.ROOT)
-          .thenAccept(
-              found -> {
-                Iterator<GroupLag> next = found.iterator();
-                long nowMs = broker.wallMillis();
-                groups.forEach(one -> byGroup.put(one.name(), one.sum(next, nowMs, byTopic::add)));
-              });
+          .thenAccept(found -> {
+            Iterator<GroupLag> next = found.iterator();
+            long nowMs = broker.wallMillis();
+            groups.forEach(one -> byGroup.put(one.name(), one.sum(next, nowMs, byTopic::add)));
+          });
     }
   }
 }

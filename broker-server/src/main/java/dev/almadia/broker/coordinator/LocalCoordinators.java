@@ -268,11 +268,10 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   /** Proposes a command, and answers with its result once it is applied. */
   CompletableFuture<ChangeGroupResponse> change(ChangeGroupRequest request) {
     return append(raftGroupIdOf(request.getCoordinator()), request.getCommand())
-        .thenCompose(
-            result ->
-                request.getCommand().hasRemove() && isOfKafkaGroup(result)
-                    ? removeKafkaMember(request)
-                    : CompletableFuture.completedFuture(result))
+        .thenCompose(result ->
+            request.getCommand().hasRemove() && isOfKafkaGroup(result)
+                ? removeKafkaMember(request)
+                : CompletableFuture.completedFuture(result))
         .thenApply(result -> ChangeGroupResponse.newBuilder().setResult(result).build());
   }
 
@@ -294,16 +293,15 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
                     .addMembers(KafkaIdentity.newBuilder().setMemberId(memberId)))
             .build();
     return kafka(leave)
-        .thenApply(
-            left -> {
-              if (left.getError() != 0) {
-                throw noLeader(raftGroupIdOf(request.getCoordinator()));
-              }
-              if (left.getItemErrors(0) != 0) {
-                throw new BrokerException(GroupErrors.memberNotFound(group, memberId));
-              }
-              return GroupResult.getDefaultInstance();
-            });
+        .thenApply(left -> {
+          if (left.getError() != 0) {
+            throw noLeader(raftGroupIdOf(request.getCoordinator()));
+          }
+          if (left.getItemErrors(0) != 0) {
+            throw new BrokerException(GroupErrors.memberNotFound(group, memberId));
+          }
+          return GroupResult.getDefaultInstance();
+        });
   }
 
   /** Serves a Kafka client's request. */
@@ -331,19 +329,18 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
                 request.getTransaction(),
                 present.raftGroupId(),
                 view == null ? 0 : view.commitIndex()))
-        .thenCompose(
-            answer -> {
-              if (!answer.isRefused()) {
-                return KafkaProposal.submit(
-                    broker, present, request.toBuilder().setTransaction(answer.value()).build());
-              }
-              GroupCode code =
-                  Retryable.is(answer.error())
-                      ? GroupCode.COORDINATOR_LOAD_IN_PROGRESS
-                      : GroupCode.valueOf(
-                          Objects.requireNonNull(answer.error().metadata().get(KafkaChecks.FAULT)));
-              return CompletableFuture.completedFuture(code.response());
-            });
+        .thenCompose(answer -> {
+          if (!answer.isRefused()) {
+            return KafkaProposal.submit(
+                broker, present, request.toBuilder().setTransaction(answer.value()).build());
+          }
+          GroupCode code =
+              Retryable.is(answer.error())
+                  ? GroupCode.COORDINATOR_LOAD_IN_PROGRESS
+                  : GroupCode.valueOf(
+                      Objects.requireNonNull(answer.error().metadata().get(KafkaChecks.FAULT)));
+          return CompletableFuture.completedFuture(code.response());
+        });
   }
 
   private CompletableFuture<GroupResult> append(long coordinator, GroupCommand command) {

@@ -139,13 +139,12 @@ final class OffsetCommits {
       }
       return offsetLookup
           .find(open.stream().map(ends::get).toList(), call, BUDGET_MS)
-          .thenApply(
-              asked -> {
-                for (int i = 0; i < open.size(); i++) {
-                  found.set(open.get(i), asked.get(i));
-                }
-                return found;
-              });
+          .thenApply(asked -> {
+            for (int i = 0; i < open.size(); i++) {
+              found.set(open.get(i), asked.get(i));
+            }
+            return found;
+          });
     }
 
     private CompletableFuture<CommitOffsetsResponse> commit(
@@ -229,13 +228,10 @@ final class OffsetCommits {
             }
           }
           return read(request, call)
-              .thenApply(
-                  record ->
-                      paging.page(
-                          request.getSourcesCount() == 0
-                              ? all(record)
-                              : some(request, found, record),
-                          GrpcServers.SEND_BYTES_MAX));
+              .thenApply(record ->
+                  paging.page(
+                      request.getSourcesCount() == 0 ? all(record) : some(request, found, record),
+                      GrpcServers.SEND_BYTES_MAX));
         });
   }
 
@@ -243,11 +239,10 @@ final class OffsetCommits {
     return groups
         .read(request.getGroup(), call.getDeadline())
         .thenApply(read -> read.getGroups(0))
-        .thenCompose(
-            record ->
-                request.getSourcesCount() == 0
-                    ? GroupDescriptions.imageFor(record, broker, call).thenApply(image -> record)
-                    : CompletableFuture.completedFuture(record));
+        .thenCompose(record ->
+            request.getSourcesCount() == 0
+                ? GroupDescriptions.imageFor(record, broker, call).thenApply(image -> record)
+                : CompletableFuture.completedFuture(record));
   }
 
   private List<CommittedOffset> all(GroupRecord group) {

@@ -29,11 +29,10 @@ record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
     groups.show(List.of(request.getTopic()));
     return new TopicLookup(broker)
         .find(request.getTopic(), call)
-        .thenCompose(
-            topic ->
-                groups
-                    .read(request.getGroup(), call.deadline())
-                    .thenCompose(read -> delete(request, topic, read.getGroups(0), call)));
+        .thenCompose(topic ->
+            groups
+                .read(request.getGroup(), call.deadline())
+                .thenCompose(read -> delete(request, topic, read.getGroups(0), call)));
   }
 
   private CompletableFuture<DeleteOffsetsResponse> delete(
@@ -67,11 +66,10 @@ record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
     // A member may have joined since the read.
     return groups
         .change(command.build(), call.deadline())
-        .thenCompose(
-            result ->
-                isRefused(result.getKafka())
-                    ? Async.refused(isRead)
-                    : CompletableFuture.completedFuture(done));
+        .thenCompose(result ->
+            isRefused(result.getKafka())
+                ? Async.refused(isRead)
+                : CompletableFuture.completedFuture(done));
   }
 
   /** Nobody knows what Kafka members read if they are no consumers. */

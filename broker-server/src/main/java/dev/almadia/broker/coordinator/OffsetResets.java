@@ -159,14 +159,13 @@ final class OffsetResets {
       }
     }
     return CompletableFuture.allOf(named.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              for (CompletableFuture<Decision<TopicImage>> one : named) {
-                TopicImage topic = one.join().value();
-                found.put(topic.name(), topic);
-              }
-              return found;
-            });
+        .thenApply(done -> {
+          for (CompletableFuture<Decision<TopicImage>> one : named) {
+            TopicImage topic = one.join().value();
+            found.put(topic.name(), topic);
+          }
+          return found;
+        });
   }
 
   /** Whether each pattern of the request matches a topic. */
@@ -305,19 +304,18 @@ final class OffsetResets {
             .toList();
     return lookup
         .find(wanted, call, BUDGET_MS)
-        .thenCompose(
-            found -> {
-              checkTopics(Set.copyOf(request.getTopicsList()), moves);
-              ResetOffsetsResponse.Builder planned = ResetOffsetsResponse.newBuilder();
-              for (int i = 0; i < moves.size(); i++) {
-                planned.addChanges(change(request, moves.get(i), found.get(i)));
-              }
-              return request.getValidateOnly()
-                  ? CompletableFuture.completedFuture(planned.build())
-                  : groups
-                      .change(command(request, moves, found, planned), call.getDeadline())
-                      .thenApply(result -> done(planned, result));
-            });
+        .thenCompose(found -> {
+          checkTopics(Set.copyOf(request.getTopicsList()), moves);
+          ResetOffsetsResponse.Builder planned = ResetOffsetsResponse.newBuilder();
+          for (int i = 0; i < moves.size(); i++) {
+            planned.addChanges(change(request, moves.get(i), found.get(i)));
+          }
+          return request.getValidateOnly()
+              ? CompletableFuture.completedFuture(planned.build())
+              : groups
+                  .change(command(request, moves, found, planned), call.getDeadline())
+                  .thenApply(result -> done(planned, result));
+        });
   }
 
   /** The gate knows only the topics that the request names in full. */
@@ -327,12 +325,11 @@ final class OffsetResets {
         .map(move -> move.partition().topic().name())
         .distinct()
         .filter(topic -> !named.contains(topic))
-        .forEach(
-            topic ->
-                broker
-                    .access()
-                    .check(client.caller(), Permission.PERMISSION_TOPIC_DESCRIBE, topic, origin)
-                    .require());
+        .forEach(topic ->
+            broker
+                .access()
+                .check(client.caller(), Permission.PERMISSION_TOPIC_DESCRIBE, topic, origin)
+                .require());
   }
 
   private static OffsetChange change(ResetOffsetsRequest request, Move move, FoundPlace resolved) {

@@ -51,7 +51,7 @@ public record BrokerError(
   /** Returns a copy with one more metadata value. An existing value is kept. */
   public BrokerError with(String name, Object value) {
     Map<String, String> more = new LinkedHashMap<>(metadata);
-    var unused = more.putIfAbsent(name, String.valueOf(value));
+    var _ = more.putIfAbsent(name, String.valueOf(value));
     return new BrokerError(reason, message, more, retryAfterMs, newer);
   }
 

@@ -11,10 +11,10 @@ import java.util.function.Function;
  */
 public sealed interface Decision<T> {
   /** The check passed. */
-  record Accepted<T>(@Override T value) implements Decision<T> {}
+  record Accepted<T>(T value) implements Decision<T> {}
 
   /** The check failed. */
-  record Refused<T>(@Override BrokerError error) implements Decision<T> {}
+  record Refused<T>(BrokerError error) implements Decision<T> {}
 
   /** The value of a check that only passes or fails. */
   enum Ok {

@@ -29,9 +29,8 @@ public final class NewerFields {
   public static boolean hasAny(Message message) {
     return !message.getUnknownFields().asMap().isEmpty()
         || message.getAllFields().values().stream()
-            .flatMap(
-                value ->
-                    value instanceof Collection<?> all ? all.stream() : List.of(value).stream())
+            .flatMap(value ->
+                value instanceof Collection<?> all ? all.stream() : List.of(value).stream())
             .anyMatch(value -> value instanceof Message inner && hasAny(inner));
   }
 }

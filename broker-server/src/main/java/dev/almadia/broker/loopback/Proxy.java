@@ -83,16 +83,15 @@ public final class Proxy implements AutoCloseable {
 
   /** Closes the doors of a direction. Their ports refuse connections when this returns. */
   void closeDoors(Direction way) {
-    changeKeys(
-        key -> {
-          if (key.attachment() instanceof Door door && door.way().equals(way)) {
-            try {
-              key.channel().close();
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          }
-        });
+    changeKeys(key -> {
+      if (key.attachment() instanceof Door door && door.way().equals(way)) {
+        try {
+          key.channel().close();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+    });
   }
 
   /** Replaces the trouble of a direction. */
@@ -119,15 +118,14 @@ public final class Proxy implements AutoCloseable {
   public void heal() {
     troubles.clear();
     losing.clear();
-    changeKeys(
-        key -> {
-          if (key.attachment() instanceof ProxyPort port) {
-            port.received().endDelay();
-            if (port.received().isMuted()) {
-              disconnect(port);
-            }
-          }
-        });
+    changeKeys(key -> {
+      if (key.attachment() instanceof ProxyPort port) {
+        port.received().endDelay();
+        if (port.received().isMuted()) {
+          disconnect(port);
+        }
+      }
+    });
   }
 
   /** Applies a change to each door and connection on the proxy's thread, and waits for it. */
@@ -136,12 +134,11 @@ public final class Proxy implements AutoCloseable {
       return;
     }
     FutureTask<Integer> task =
-        new FutureTask<>(
-            () -> {
-              selector.keys().forEach(change);
-              // A closed channel keeps its socket until the next selection.
-              return selector.selectNow();
-            });
+        new FutureTask<>(() -> {
+          selector.keys().forEach(change);
+          // A closed channel keeps its socket until the next selection.
+          return selector.selectNow();
+        });
     changes.add(task);
     selector.wakeup();
     try {

@@ -148,19 +148,18 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
   /** Runs a step with a future's outcome, and reports a defect in either of them. */
   public static <T> void whenDone(
       String where, CompletableFuture<T> future, BiConsumer<? super T, @Nullable Throwable> step) {
-    var unused =
-        future.handle(
-            (answer, failure) -> {
-              if (failure != null) {
-                current().report(where, failure);
-              }
-              try {
-                step.accept(answer, failure);
-              } catch (Throwable thrown) {
-                current().reportLost(where, thrown);
-              }
-              return null;
-            });
+    var _ =
+        future.handle((answer, failure) -> {
+          if (failure != null) {
+            current().report(where, failure);
+          }
+          try {
+            step.accept(answer, failure);
+          } catch (Throwable thrown) {
+            current().reportLost(where, thrown);
+          }
+          return null;
+        });
   }
 
   /** The broker is ending its executors. They reject tasks from now on, and interrupt others. */
@@ -193,7 +192,7 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
    */
   public void report(String where, @Nullable Throwable thrown) {
     if (thrown != null && isDefect(causeOf(thrown))) {
-      String unused = raise(where, causeOf(thrown));
+      String _ = raise(where, causeOf(thrown));
     }
   }
 
@@ -203,7 +202,7 @@ public final class Defects implements Thread.UncaughtExceptionHandler {
    */
   public void reportLost(String where, Throwable thrown) {
     Throwable cause = causeOf(thrown);
-    String unused = cause instanceof ExpectedFailure ? raise(where, cause) : explain(where, cause);
+    String _ = cause instanceof ExpectedFailure ? raise(where, cause) : explain(where, cause);
   }
 
   /**

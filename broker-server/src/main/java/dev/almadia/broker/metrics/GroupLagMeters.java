@@ -57,19 +57,16 @@ public final class GroupLagMeters {
     MetadataImage image = images.get();
     List<Lag> lags = now.lags().stream().filter(lag -> image.topic(lag.topic()) != null).toList();
     page.begin(Metric.GROUP_LAG_RECORDS);
-    lags.forEach(
-        lag ->
-            page.sample(
-                Metric.GROUP_LAG_RECORDS, (double) lag.records(), lag.group(), lag.topic()));
+    lags.forEach(lag ->
+        page.sample(Metric.GROUP_LAG_RECORDS, (double) lag.records(), lag.group(), lag.topic()));
     page.begin(Metric.GROUP_LAG_TIME);
     lags.forEach(
         lag -> page.sample(Metric.GROUP_LAG_TIME, lag.seconds(), lag.group(), lag.topic()));
     page.begin(Metric.GROUP_IDLE_TIME);
     lags.stream()
         .filter(lag -> lag.idleSeconds() > 0)
-        .forEach(
-            lag ->
-                page.sample(Metric.GROUP_IDLE_TIME, lag.idleSeconds(), lag.group(), lag.topic()));
+        .forEach(lag ->
+            page.sample(Metric.GROUP_IDLE_TIME, lag.idleSeconds(), lag.group(), lag.topic()));
     page.single(Metric.GROUP_LAGS_OMITTED, now.omitted());
   }
 }

@@ -838,7 +838,7 @@ public enum Metric {
   /** A gauge or counter whose value is read when somebody scrapes. */
   public <T> void read(
       MeterRegistry meters, T source, ToDoubleFunction<T> value, String... labelValues) {
-    Meter unused = register(meters, source, value, labelValues);
+    Meter _ = register(meters, source, value, labelValues);
   }
 
   /** As {@link #read}, for a series that is removed later. */

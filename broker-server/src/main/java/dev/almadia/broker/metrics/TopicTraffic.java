@@ -60,8 +60,7 @@ public final class TopicTraffic {
   private synchronized Counters add(TopicImage topic) {
     Counters fresh = new Counters(topic.topicId());
     return exists(topic.name(), fresh) && !TopicNames.isInternal(topic.name())
-        ? topics.merge(
-            topic.name(), fresh, (old, unused) -> old.topicId == fresh.topicId ? old : fresh)
+        ? topics.merge(topic.name(), fresh, (old, _) -> old.topicId == fresh.topicId ? old : fresh)
         : fresh;
   }
 

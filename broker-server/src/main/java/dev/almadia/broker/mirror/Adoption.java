@@ -58,22 +58,20 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
             .and(Predicate.not(Set.copyOf(stored.getPromotedTopicsList())::contains));
     return context
         .await(source.describe(null))
-        .thenCompose(
-            description -> {
-              List<TopicImage> candidates =
-                  round.image().topics().values().stream()
-                      .filter(
-                          topic ->
-                              !topic.isMirrored()
-                                  && !TopicNames.isInternal(topic.name())
-                                  && description.topics().containsKey(topic.name())
-                                  && isSelected.test(topic.name()))
-                      .toList();
-              return check
-                  .apply(candidates)
-                  .thenCompose(
-                      checked -> adoptChecked(round, candidates, description.topics(), checked));
-            });
+        .thenCompose(description -> {
+          List<TopicImage> candidates =
+              round.image().topics().values().stream()
+                  .filter(topic ->
+                      !topic.isMirrored()
+                          && !TopicNames.isInternal(topic.name())
+                          && description.topics().containsKey(topic.name())
+                          && isSelected.test(topic.name()))
+                  .toList();
+          return check
+              .apply(candidates)
+              .thenCompose(
+                  checked -> adoptChecked(round, candidates, description.topics(), checked));
+        });
   }
 
   private CompletableFuture<Decision.Ok> adoptChecked(
@@ -90,45 +88,36 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
             candidates,
             topic ->
                 counterpart(sourceOf.apply(topic))
-                    .thenAccept(
-                        there -> {
-                          String obstacle =
-                              Adoptions.obstacle(
-                                  round.image().clusterId(),
-                                  stored.getMirror(),
-                                  topic,
-                                  there,
-                                  checked);
-                          if (obstacle.isEmpty()) {
-                            adopted.add(topic);
-                            if (there.isMirrored()) {
-                              chained.add(topic.name());
-                            }
-                          } else {
-                            round.problems.put(topic.name(), MirrorCode.NOT_ADOPTED.note(obstacle));
-                          }
-                        }))
+                    .thenAccept(there -> {
+                      String obstacle =
+                          Adoptions.obstacle(
+                              round.image().clusterId(), stored.getMirror(), topic, there, checked);
+                      if (obstacle.isEmpty()) {
+                        adopted.add(topic);
+                        if (there.isMirrored()) {
+                          chained.add(topic.name());
+                        }
+                      } else {
+                        round.problems.put(topic.name(), MirrorCode.NOT_ADOPTED.note(obstacle));
+                      }
+                    }))
         .thenCompose(ok -> context.await(source.kind()))
-        .thenCompose(
-            kind -> {
-              if (!chained.isEmpty()
-                  || (kind == MirrorSource.Kind.OLD_ALMADIA && !adopted.isEmpty())) {
-                round.differences.add(
-                    MirrorCode.NOT_COMPARED.note(
-                        "a source or a mirror from before 0.5.0 can hide a circle of mirrors; check that the"
-                            + " adopted topics take writes on some cluster"));
-              }
-              return round.read(
-                  stored.getMirror(), adopted.stream().map(TopicImage::name).toList());
-            })
-        .thenCompose(
-            settings ->
-                Async.inTurn(
-                    context.broker(),
-                    adopted,
-                    topic ->
-                        round.adopt(
-                            topic, originOf(sourceOf.apply(topic)), settings.get(topic.name()))));
+        .thenCompose(kind -> {
+          if (!chained.isEmpty() || (kind == MirrorSource.Kind.OLD_ALMADIA && !adopted.isEmpty())) {
+            round.differences.add(
+                MirrorCode.NOT_COMPARED.note(
+                    "a source or a mirror from before 0.5.0 can hide a circle of mirrors; check that the"
+                        + " adopted topics take writes on some cluster"));
+          }
+          return round.read(stored.getMirror(), adopted.stream().map(TopicImage::name).toList());
+        })
+        .thenCompose(settings ->
+            Async.inTurn(
+                context.broker(),
+                adopted,
+                topic ->
+                    round.adopt(
+                        topic, originOf(sourceOf.apply(topic)), settings.get(topic.name()))));
   }
 
   private CompletableFuture<Counterpart> counterpart(SourceTopic topic) {
@@ -137,20 +126,18 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
     var unknown = Decision.accept(GetTopicResponse.getDefaultInstance());
     return context
         .await(source.kind())
-        .thenCompose(
-            kind ->
-                switch (kind) {
-                  case KAFKA -> CompletableFuture.completedFuture(unknown);
-                  case ALMADIA -> context.await(source.call(method, request));
-                  // Upgraded brokers answer before their feature level rises.
-                  case OLD_ALMADIA ->
-                      Async.decided(context.await(source.call(method, request)))
-                          .thenApply(answer -> answer.isRefused() ? unknown : answer.value());
-                })
-        .thenApply(
-            shown ->
-                new Counterpart(
-                    topic, shown, Decision.accept(ListMirrorsResponse.getDefaultInstance())))
+        .thenCompose(kind ->
+            switch (kind) {
+              case KAFKA -> CompletableFuture.completedFuture(unknown);
+              case ALMADIA -> context.await(source.call(method, request));
+              // Upgraded brokers answer before their feature level rises.
+              case OLD_ALMADIA ->
+                  Async.decided(context.await(source.call(method, request)))
+                      .thenApply(answer -> answer.isRefused() ? unknown : answer.value());
+            })
+        .thenApply(shown ->
+            new Counterpart(
+                topic, shown, Decision.accept(ListMirrorsResponse.getDefaultInstance())))
         .thenCompose(this::withMirrors);
   }
 
@@ -168,40 +155,35 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
     TopicNames.check("copy_anew", name).require();
     return context
         .await(source.describe(List.of(name)))
-        .thenCompose(
-            description -> {
-              SourceTopic found = description.topics().get(name);
-              return found == null
-                  ? Async.refused(
-                      Adoptions.notReplaced(name, "the source does not show it").error())
-                  : Async.inTurn(context.broker(), found.partitions(), this::checkReadable)
-                      .thenCompose(ok -> settingsOf(name))
-                      .thenCompose(
-                          settings ->
-                              counterpart(found).thenCompose(there -> replace(there, settings)));
-            });
+        .thenCompose(description -> {
+          SourceTopic found = description.topics().get(name);
+          return found == null
+              ? Async.refused(Adoptions.notReplaced(name, "the source does not show it").error())
+              : Async.inTurn(context.broker(), found.partitions(), this::checkReadable)
+                  .thenCompose(ok -> settingsOf(name))
+                  .thenCompose(settings ->
+                      counterpart(found).thenCompose(there -> replace(there, settings)));
+        });
   }
 
   private CompletableFuture<TopicRound.Settings> settingsOf(String name) {
     return new TopicRound(context, source, true)
         .read(stored.getMirror(), List.of(name))
-        .thenCompose(
-            all ->
-                all.containsKey(name)
-                    ? CompletableFuture.completedFuture(all.get(name))
-                    : Async.refused(Adoptions.notReplaced(name, TopicRound.HIDES_CONFIGS).error()));
+        .thenCompose(all ->
+            all.containsKey(name)
+                ? CompletableFuture.completedFuture(all.get(name))
+                : Async.refused(Adoptions.notReplaced(name, TopicRound.HIDES_CONFIGS).error()));
   }
 
   /** A source may list a partition that has no leader, or that the mirror may not read. */
   private CompletableFuture<?> checkReadable(SourcePartition partition) {
     return context
         .await(source.fetch(List.of(new MirrorSource.Read(partition, 0)), 1, 0))
-        .thenAccept(
-            answers -> {
-              if (answers.get(0) instanceof Fetched.Failed failed) {
-                throw MirrorErrors.ofSource(failed.note());
-              }
-            });
+        .thenAccept(answers -> {
+          if (answers.get(0) instanceof Fetched.Failed failed) {
+            throw MirrorErrors.ofSource(failed.note());
+          }
+        });
   }
 
   /** Deletes nothing unless the new topic passes its checks. */
@@ -219,10 +201,9 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
     return context
         .propose(deletion)
         .thenCompose(deleted -> context.propose(creation))
-        .thenCompose(
-            created ->
-                Async.inTurn(
-                    context.broker(), groups, group -> addQueue(group.getGroup(), old.name())));
+        .thenCompose(created ->
+            Async.inTurn(
+                context.broker(), groups, group -> addQueue(group.getGroup(), old.name())));
   }
 
   private MetadataCommand creation(

@@ -27,51 +27,42 @@ record AdoptionCheck(
   CompletableFuture<String> run() {
     return partition
         .confirmLeader()
-        .thenCompose(
-            view -> {
-              long end = view.highWatermark();
-              if (partition.hasOpenTransactions()) {
-                return CompletableFuture.completedFuture(
-                    "a transaction is open here; see 'almadia transactions list'");
-              }
-              return source
-                  .ranges(List.of(counterpart))
-                  .thenCompose(
-                      ranges -> {
-                        SourceRange range = ranges.get(counterpart);
-                        if (range == null) {
-                          return CompletableFuture.completedFuture(
-                              "its leader on the source does not answer");
-                        }
-                        if (end == view.logStartOffset()) {
-                          return CompletableFuture.completedFuture(
-                              end <= range.end()
-                                  ? ""
-                                  : "it ends at offset "
-                                      + end
-                                      + ", and the source at "
-                                      + range.end());
-                        }
-                        return isEqualAt(view, end - 1)
-                            .thenCompose(
-                                isEqual ->
-                                    isEqual
-                                        ? CompletableFuture.completedFuture("")
-                                        : explain(view, range));
-                      });
-            });
+        .thenCompose(view -> {
+          long end = view.highWatermark();
+          if (partition.hasOpenTransactions()) {
+            return CompletableFuture.completedFuture(
+                "a transaction is open here; see 'almadia transactions list'");
+          }
+          return source
+              .ranges(List.of(counterpart))
+              .thenCompose(ranges -> {
+                SourceRange range = ranges.get(counterpart);
+                if (range == null) {
+                  return CompletableFuture.completedFuture(
+                      "its leader on the source does not answer");
+                }
+                if (end == view.logStartOffset()) {
+                  return CompletableFuture.completedFuture(
+                      end <= range.end()
+                          ? ""
+                          : "it ends at offset " + end + ", and the source at " + range.end());
+                }
+                return isEqualAt(view, end - 1)
+                    .thenCompose(isEqual ->
+                        isEqual ? CompletableFuture.completedFuture("") : explain(view, range));
+              });
+        });
   }
 
   private CompletableFuture<String> explain(GroupView view, SourceRange range) {
     long last = view.highWatermark() - 1;
     long first = Math.min(last, Math.max(view.logStartOffset(), range.start()));
     return firstDifferent(view, first, last)
-        .thenApply(
-            offset ->
-                "the source may lack the records "
-                    + (offset == first ? view.logStartOffset() : offset)
-                    + ":"
-                    + view.highWatermark());
+        .thenApply(offset ->
+            "the source may lack the records "
+                + (offset == first ? view.logStartOffset() : offset)
+                + ":"
+                + view.highWatermark());
   }
 
   /** Two histories are equal up to some offset, and differ from there on. */
@@ -80,11 +71,10 @@ record AdoptionCheck(
     return low == high
         ? CompletableFuture.completedFuture(low)
         : isEqualAt(view, middle)
-            .thenCompose(
-                isEqual ->
-                    isEqual
-                        ? firstDifferent(view, middle + 1, high)
-                        : firstDifferent(view, low, middle));
+            .thenCompose(isEqual ->
+                isEqual
+                    ? firstDifferent(view, middle + 1, high)
+                    : firstDifferent(view, low, middle));
   }
 
   /** Whether the source has this cluster's first record from an offset on. */
@@ -93,16 +83,13 @@ record AdoptionCheck(
         .read(
             broker.readPool(),
             () -> Optional.ofNullable(LocalBatches.printFrom(partition, view, offset)))
-        .thenCompose(
-            own ->
-                own.isEmpty()
-                    ? CompletableFuture.completedFuture(false)
-                    : source
-                        .fetch(
-                            List.of(new MirrorSource.Read(counterpart, own.get().offset())), 1, 0)
-                        .thenCompose(
-                            answers ->
-                                broker.readPool().supply(() -> has(answers.get(0), own.get()))));
+        .thenCompose(own ->
+            own.isEmpty()
+                ? CompletableFuture.completedFuture(false)
+                : source
+                    .fetch(List.of(new MirrorSource.Read(counterpart, own.get().offset())), 1, 0)
+                    .thenCompose(
+                        answers -> broker.readPool().supply(() -> has(answers.get(0), own.get()))));
   }
 
   private static boolean has(Fetched answer, RecordPrint own) {

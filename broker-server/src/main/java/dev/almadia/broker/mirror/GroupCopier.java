@@ -123,11 +123,10 @@ final class GroupCopier implements Copier {
       return context
           .await(source.kind())
           .thenAccept(found -> kind = found)
-          .thenCompose(
-              done ->
-                  kind == MirrorSource.Kind.ALMADIA && !adoptedMs.isEmpty()
-                      ? notes.copy(mirror, all)
-                      : CompletableFuture.completedFuture(List.<MirrorGap>of()))
+          .thenCompose(done ->
+              kind == MirrorSource.Kind.ALMADIA && !adoptedMs.isEmpty()
+                  ? notes.copy(mirror, all)
+                  : CompletableFuture.completedFuture(List.<MirrorGap>of()))
           .thenAccept(gaps::addAll)
           .thenCompose(done -> search())
           .thenCompose(done -> context.await(source.groups(names)))
@@ -142,12 +141,11 @@ final class GroupCopier implements Copier {
           .await(
               source.ranges(
                   found.values().stream().flatMap(one -> one.partitions().stream()).toList()))
-          .thenCompose(
-              ranges ->
-                  context
-                      .reports(mirror)
-                      .thenApply(
-                          reports -> new OffsetRound.Logs(found, ranges, reports, monotonicMs())));
+          .thenCompose(ranges ->
+              context
+                  .reports(mirror)
+                  .thenApply(
+                      reports -> new OffsetRound.Logs(found, ranges, reports, monotonicMs())));
     }
 
     private void lack(MirrorGapKind gap, String why) {
@@ -163,19 +161,17 @@ final class GroupCopier implements Copier {
         return CompletableFuture.completedFuture(null);
       }
       return Async.decided(context.await(context.groups().readAll(0, null)))
-          .thenAccept(
-              all -> {
-                if (all.isRefused()) {
-                  lack(
-                      MirrorGapKind.MIRROR_GAP_KIND_BEHIND,
-                      "the groups here cannot be listed: " + all.error().message());
-                  return;
-                }
-                all.value()
-                    .forEach(
-                        some -> some.getGroupsList().forEach(one -> watched.add(one.getGroup())));
-                searchedTopics = adoptedMs.keySet();
-              });
+          .thenAccept(all -> {
+            if (all.isRefused()) {
+              lack(
+                  MirrorGapKind.MIRROR_GAP_KIND_BEHIND,
+                  "the groups here cannot be listed: " + all.error().message());
+              return;
+            }
+            all.value()
+                .forEach(some -> some.getGroupsList().forEach(one -> watched.add(one.getGroup())));
+            searchedTopics = adoptedMs.keySet();
+          });
     }
 
     private CompletableFuture<Decision.Ok> readAll(SourceGroups found) {
@@ -198,12 +194,11 @@ final class GroupCopier implements Copier {
               Async.ifAccepted(
                       GroupNames.check("group", name),
                       ok -> context.await(context.groups().read(name, null)))
-                  .thenCompose(
-                      read ->
-                          readSource(
-                              read.getGroupsCount() > 0
-                                  ? read.getGroups(0)
-                                  : GroupRecord.newBuilder().setGroup(name).build())));
+                  .thenCompose(read ->
+                      readSource(
+                          read.getGroupsCount() > 0
+                              ? read.getGroups(0)
+                              : GroupRecord.newBuilder().setGroup(name).build())));
     }
 
     private CompletableFuture<Void> readSource(GroupRecord here) {
@@ -219,22 +214,21 @@ final class GroupCopier implements Copier {
       return (asks
               ? context.await(source.group(name, names))
               : CompletableFuture.completedFuture(listed))
-          .thenCompose(
-              there -> {
-                if (!there.knows(name)) {
-                  throw MirrorErrors.ofSource(
-                      MirrorCode.GROUPS_NOT_COPIED.note(
-                          "its coordinator on the source does not answer"));
-                }
-                if (kind != MirrorSource.Kind.ALMADIA || there.unreadable().containsKey(name)) {
-                  return CompletableFuture.completedFuture(new GroupSides(here, there, null));
-                }
-                return details(
-                        name,
-                        here.getPartitionsList().stream()
-                            .anyMatch(one -> CopiedOffsets.isLocal(one, 0)))
-                    .thenApply(details -> new GroupSides(here, there, details));
-              })
+          .thenCompose(there -> {
+            if (!there.knows(name)) {
+              throw MirrorErrors.ofSource(
+                  MirrorCode.GROUPS_NOT_COPIED.note(
+                      "its coordinator on the source does not answer"));
+            }
+            if (kind != MirrorSource.Kind.ALMADIA || there.unreadable().containsKey(name)) {
+              return CompletableFuture.completedFuture(new GroupSides(here, there, null));
+            }
+            return details(
+                    name,
+                    here.getPartitionsList().stream()
+                        .anyMatch(one -> CopiedOffsets.isLocal(one, 0)))
+                .thenApply(details -> new GroupSides(here, there, details));
+          })
           .thenAccept(both -> sides.put(name, both));
     }
 
@@ -249,12 +243,11 @@ final class GroupCopier implements Copier {
       var request = GetGroupRequest.newBuilder().setGroup(name).setPageSize(withCommits ? 0 : 1);
       return context
           .await(source.call(GroupServiceGrpc.getGetGroupMethod(), request.build()))
-          .thenApply(
-              answer ->
-                  answer.isRefused()
-                          && answer.error().reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND
-                      ? Group.getDefaultInstance()
-                      : answer.value().getGroup());
+          .thenApply(answer ->
+              answer.isRefused()
+                      && answer.error().reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND
+                  ? Group.getDefaultInstance()
+                  : answer.value().getGroup());
     }
 
     private List<OffsetToCommit> offsetsOf(String group) {
@@ -269,23 +262,21 @@ final class GroupCopier implements Copier {
                       context.broker(),
                       round.commands(Objects.requireNonNull(sides.get(name))),
                       this::send))
-          .thenApply(
-              done -> {
-                failures.forEach((name, error) -> round.failed(name, offsetsOf(name), error));
-                latest = round;
-                return round.compared(gaps);
-              });
+          .thenApply(done -> {
+            failures.forEach((name, error) -> round.failed(name, offsetsOf(name), error));
+            latest = round;
+            return round.compared(gaps);
+          });
     }
 
     private CompletableFuture<Void> send(GroupCommand command) {
       return context
           .await(context.groups().change(command, null))
-          .thenAccept(
-              result -> {
-                if (result.hasFailure()) {
-                  throw new BrokerException(Failures.errorOf(result.getFailure()));
-                }
-              });
+          .thenAccept(result -> {
+            if (result.hasFailure()) {
+              throw new BrokerException(Failures.errorOf(result.getFailure()));
+            }
+          });
     }
 
     /** A group's failure is noted, and the others go on. */
@@ -294,13 +285,12 @@ final class GroupCopier implements Copier {
       Function<String, CompletableFuture<Decision.Ok>> noting =
           name ->
               step.apply(name)
-                  .handle(
-                      (done, thrown) -> {
-                        if (thrown != null) {
-                          failures.put(name, Async.errorOf(thrown));
-                        }
-                        return Decision.Ok.OK;
-                      });
+                  .handle((done, thrown) -> {
+                    if (thrown != null) {
+                      failures.put(name, Async.errorOf(thrown));
+                    }
+                    return Decision.Ok.OK;
+                  });
       return Async.inTurn(
           context.broker(),
           Lists.partition(groups, GROUPS_AT_ONCE),

@@ -62,29 +62,20 @@ final class MirrorAdmin {
       return Async.refused(MirrorErrors.exists(wanted.getMirror()));
     }
     return checkEverywhere(wanted, List.of())
-        .thenCompose(
-            checked -> {
-              Mirror mirror = wanted.toBuilder().setSourceClusterId(checked.getClusterId()).build();
-              return context
-                  .sources()
-                  .once(
-                      mirror,
-                      source ->
-                          context
-                              .await(source.differences())
-                              .thenCompose(
-                                  differences ->
-                                      store(
-                                              request.toBuilder().setMirror(mirror).build(),
-                                              0,
-                                              source,
-                                              call)
-                                          .thenApply(
-                                              response ->
-                                                  response
-                                                      .addAllDifferences(differences)
-                                                      .build())));
-            });
+        .thenCompose(checked -> {
+          Mirror mirror = wanted.toBuilder().setSourceClusterId(checked.getClusterId()).build();
+          return context
+              .sources()
+              .once(
+                  mirror,
+                  source ->
+                      context
+                          .await(source.differences())
+                          .thenCompose(differences ->
+                              store(request.toBuilder().setMirror(mirror).build(), 0, source, call)
+                                  .thenApply(response ->
+                                      response.addAllDifferences(differences).build())));
+        });
   }
 
   CompletableFuture<UpdateMirrorResponse> update(UpdateMirrorRequest request, Context call) {
@@ -101,22 +92,16 @@ final class MirrorAdmin {
     var whole =
         CreateMirrorRequest.newBuilder().setMirror(mirror).setAdopt(request.getAdopt()).build();
     return checkEverywhere(mirror, List.of())
-        .thenCompose(
-            checked ->
-                context
-                    .sources()
-                    .once(
-                        mirror,
-                        source ->
-                            copyAnew(
-                                    request,
-                                    old.toBuilder().setMirror(mirror).build(),
-                                    source,
-                                    call)
-                                .thenCompose(ok -> store(whole, old.getRevision(), source, call))))
-        .thenApply(
-            stored ->
-                response.addAllTopics(takesTopics ? stored.getTopicsList() : List.of()).build());
+        .thenCompose(checked ->
+            context
+                .sources()
+                .once(
+                    mirror,
+                    source ->
+                        copyAnew(request, old.toBuilder().setMirror(mirror).build(), source, call)
+                            .thenCompose(ok -> store(whole, old.getRevision(), source, call))))
+        .thenApply(stored ->
+            response.addAllTopics(takesTopics ? stored.getTopicsList() : List.of()).build());
   }
 
   private CompletableFuture<Decision.Ok> copyAnew(
@@ -125,11 +110,10 @@ final class MirrorAdmin {
       return CompletableFuture.completedFuture(Decision.Ok.OK);
     }
     MirrorSync sync = controller.syncOf(stored.getMirror().getMirror());
-    return sync.turns.run(
-        () ->
-            Async.ifAccepted(
-                CallRights.check(call),
-                ok -> new Adoption(context, stored, source).copyAnew(request.getCopyAnew())));
+    return sync.turns.run(() ->
+        Async.ifAccepted(
+            CallRights.check(call),
+            ok -> new Adoption(context, stored, source).copyAnew(request.getCopyAnew())));
   }
 
   CompletableFuture<DeleteMirrorResponse> delete(DeleteMirrorRequest request) {
@@ -168,37 +152,30 @@ final class MirrorAdmin {
     TopicRound first = new TopicRound(context, source, request.getValidateOnly());
     return first
         .propose(put(request.getMirror(), revision))
-        .thenCompose(
-            image -> {
-              StoredMirror stored = MirrorSpecs.find(image, name).value();
-              Function<TopicRound, CompletableFuture<TopicRound>> steps =
-                  round ->
-                      (request.getAdopt()
-                              ? new Adoption(context, stored, source)
-                                  .adopt(
-                                      round, topics -> checkEverywhere(stored.getMirror(), topics))
-                              : CompletableFuture.completedFuture(Decision.Ok.OK))
-                          .thenCompose(adopted -> round.run(stored, topic -> true));
-              if (request.getValidateOnly()) {
-                return steps.apply(first).thenApply(round -> report(stored.getMirror(), round));
-              }
-              MirrorSync sync = controller.syncOf(name);
-              return sync.turns
-                  .run(
-                      () ->
-                          steps
-                              .apply(new TopicRound(context, source, false))
-                              .thenApply(sync::remember))
-                  .thenApply(round -> report(stored.getMirror(), round))
-                  // The mirror exists now, so the call must not say that it had no effect.
-                  .exceptionally(
-                      thrown ->
-                          CreateMirrorResponse.newBuilder()
-                              .setMirror(stored.getMirror())
-                              .addDifferences(
-                                  MirrorErrors.noteOf(
-                                      Async.errorOf(thrown), MirrorCode.NOT_CREATED)));
-            });
+        .thenCompose(image -> {
+          StoredMirror stored = MirrorSpecs.find(image, name).value();
+          Function<TopicRound, CompletableFuture<TopicRound>> steps =
+              round ->
+                  (request.getAdopt()
+                          ? new Adoption(context, stored, source)
+                              .adopt(round, topics -> checkEverywhere(stored.getMirror(), topics))
+                          : CompletableFuture.completedFuture(Decision.Ok.OK))
+                      .thenCompose(adopted -> round.run(stored, topic -> true));
+          if (request.getValidateOnly()) {
+            return steps.apply(first).thenApply(round -> report(stored.getMirror(), round));
+          }
+          MirrorSync sync = controller.syncOf(name);
+          return sync.turns
+              .run(() ->
+                  steps.apply(new TopicRound(context, source, false)).thenApply(sync::remember))
+              .thenApply(round -> report(stored.getMirror(), round))
+              // The mirror exists now, so the call must not say that it had no effect.
+              .exceptionally(thrown ->
+                  CreateMirrorResponse.newBuilder()
+                      .setMirror(stored.getMirror())
+                      .addDifferences(
+                          MirrorErrors.noteOf(Async.errorOf(thrown), MirrorCode.NOT_CREATED)));
+        });
   }
 
   private static CreateMirrorResponse.Builder report(Mirror mirror, TopicRound round) {
@@ -237,41 +214,35 @@ final class MirrorAdmin {
     String address = mirror.getBootstrapServers() + mirror.getSource();
     return context
         .askAll(BrokerMirrorServiceGrpc.getCheckSourceMethod(), request, this::checkHere, CHECK_MS)
-        .thenApply(
-            answers -> {
-              CheckSourceResponse.Builder all = CheckSourceResponse.newBuilder();
-              answers.forEach(
-                  (id, answer) -> {
-                    if (answer.isRefused()) {
-                      throw MirrorErrors.ofSource(
-                          MirrorErrors.noteOf(answer.error(), MirrorCode.SOURCE_UNREACHABLE)
-                              .toBuilder()
-                              .setMessage(
-                                  "Broker "
-                                      + id
-                                      + " cannot use the source: "
-                                      + answer.error().message())
-                              .build());
-                    }
-                    if (!all.getClusterId().isEmpty()
-                        && !all.getClusterId().equals(answer.value().getClusterId())) {
-                      throw new BrokerException(
-                          Errors.invalid(
-                              "source",
-                              address,
-                              "leads broker " + id + " to another cluster than the other brokers"));
-                    }
-                    all.mergeFrom(answer.value());
-                  });
-              if (all.getClusterId().equals(context.image().clusterId())) {
-                throw new BrokerException(
-                    Errors.invalid(
-                        "source",
-                        address,
-                        "is this cluster itself; create the mirror on the cluster that gets the copy"));
-              }
-              return all.build();
-            });
+        .thenApply(answers -> {
+          CheckSourceResponse.Builder all = CheckSourceResponse.newBuilder();
+          answers.forEach((id, answer) -> {
+            if (answer.isRefused()) {
+              throw MirrorErrors.ofSource(
+                  MirrorErrors.noteOf(answer.error(), MirrorCode.SOURCE_UNREACHABLE).toBuilder()
+                      .setMessage(
+                          "Broker " + id + " cannot use the source: " + answer.error().message())
+                      .build());
+            }
+            if (!all.getClusterId().isEmpty()
+                && !all.getClusterId().equals(answer.value().getClusterId())) {
+              throw new BrokerException(
+                  Errors.invalid(
+                      "source",
+                      address,
+                      "leads broker " + id + " to another cluster than the other brokers"));
+            }
+            all.mergeFrom(answer.value());
+          });
+          if (all.getClusterId().equals(context.image().clusterId())) {
+            throw new BrokerException(
+                Errors.invalid(
+                    "source",
+                    address,
+                    "is this cluster itself; create the mirror on the cluster that gets the copy"));
+          }
+          return all.build();
+        });
   }
 
   CompletableFuture<CheckSourceResponse> checkHere(CheckSourceRequest request) {
@@ -282,41 +253,36 @@ final class MirrorAdmin {
             source ->
                 context
                     .await(source.describe(request.getAdoptedTopicsList()))
-                    .thenCompose(
-                        description -> {
-                          var response =
-                              CheckSourceResponse.newBuilder()
-                                  .setClusterId(description.clusterId());
-                          List<AdoptionCheck> checks = new ArrayList<>();
-                          for (long raftGroupId : LeaderReads.ledRaftGroups(context.broker())) {
-                            MetadataImage.PartitionOfTopic placed =
-                                context.image().partitionOf(raftGroupId);
-                            SourceTopic topic =
-                                placed == null
-                                    ? null
-                                    : description.topics().get(placed.topic().name());
-                            if (placed != null && topic != null) {
-                              checks.add(
-                                  new AdoptionCheck(
-                                      context.broker(),
-                                      context.parts().partitions().get(raftGroupId),
-                                      source,
-                                      topic.partition(placed.partition().partition())));
-                            }
-                          }
-                          return Async.inTurn(
+                    .thenCompose(description -> {
+                      var response =
+                          CheckSourceResponse.newBuilder().setClusterId(description.clusterId());
+                      List<AdoptionCheck> checks = new ArrayList<>();
+                      for (long raftGroupId : LeaderReads.ledRaftGroups(context.broker())) {
+                        MetadataImage.PartitionOfTopic placed =
+                            context.image().partitionOf(raftGroupId);
+                        SourceTopic topic =
+                            placed == null ? null : description.topics().get(placed.topic().name());
+                        if (placed != null && topic != null) {
+                          checks.add(
+                              new AdoptionCheck(
                                   context.broker(),
-                                  checks,
-                                  check ->
-                                      Async.decided(context.await(check.run()))
-                                          .thenAccept(
-                                              obstacle ->
-                                                  response.putObstacles(
-                                                      check.partition().raftGroupId(),
-                                                      obstacle.isRefused()
-                                                          ? obstacle.error().message()
-                                                          : obstacle.value())))
-                              .thenApply(ok -> response.build());
-                        }));
+                                  context.parts().partitions().get(raftGroupId),
+                                  source,
+                                  topic.partition(placed.partition().partition())));
+                        }
+                      }
+                      return Async.inTurn(
+                              context.broker(),
+                              checks,
+                              check ->
+                                  Async.decided(context.await(check.run()))
+                                      .thenAccept(obstacle ->
+                                          response.putObstacles(
+                                              check.partition().raftGroupId(),
+                                              obstacle.isRefused()
+                                                  ? obstacle.error().message()
+                                                  : obstacle.value())))
+                          .thenApply(ok -> response.build());
+                    }));
   }
 }

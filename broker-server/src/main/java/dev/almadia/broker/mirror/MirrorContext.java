@@ -104,13 +104,12 @@ record MirrorContext(
     var request = ReportMirrorRequest.newBuilder().setMirrorId(mirror.getMirrorId()).build();
     return askAll(
             BrokerMirrorServiceGrpc.getReportMirrorMethod(), request, this::reportHere, REPORT_MS)
-        .thenApply(
-            answers ->
-                new MirrorReports(
-                    answers.values().stream()
-                        .filter(answer -> !answer.isRefused())
-                        .flatMap(answer -> answer.value().getPartitionsList().stream())
-                        .toList()));
+        .thenApply(answers ->
+            new MirrorReports(
+                answers.values().stream()
+                    .filter(answer -> !answer.isRefused())
+                    .flatMap(answer -> answer.value().getPartitionsList().stream())
+                    .toList()));
   }
 
   /** Any thread. */
@@ -134,20 +133,17 @@ record MirrorContext(
     var described = await(source.describe(names.isEmpty() ? null : own));
     var open = await(source.kind().thenCompose(kind -> transactionsOf(source, kind, own)));
     return CompletableFuture.allOf(reports, described, open)
-        .thenApply(
-            all ->
-                Maps.filterKeys(described.join().topics(), own::contains).values().stream()
-                    .flatMap(topic -> topic.partitions().stream())
-                    .toList())
+        .thenApply(all ->
+            Maps.filterKeys(described.join().topics(), own::contains).values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList())
         .thenCompose(partitions -> await(source.ranges(partitions)))
-        .thenApply(
-            ranges ->
-                new Completeness.Facts(
-                    described.join().topics(), ranges, open.join(), reports.join(), null))
-        .exceptionally(
-            thrown ->
-                Completeness.Facts.unknown(
-                    MirrorErrors.noteOf(Async.errorOf(thrown), MirrorCode.SOURCE_UNREACHABLE)));
+        .thenApply(ranges ->
+            new Completeness.Facts(
+                described.join().topics(), ranges, open.join(), reports.join(), null))
+        .exceptionally(thrown ->
+            Completeness.Facts.unknown(
+                MirrorErrors.noteOf(Async.errorOf(thrown), MirrorCode.SOURCE_UNREACHABLE)));
   }
 
   private static CompletableFuture<Map<String, String>> transactionsOf(
@@ -156,12 +152,11 @@ record MirrorContext(
       return CompletableFuture.completedFuture(Map.of("", "the source is below feature level 4"));
     }
     return Async.decided(source.openTransactions(topics))
-        .thenApply(
-            open ->
-                open.isRefused()
-                        && MirrorCode.SOURCE_REFUSED.isOf(
-                            MirrorErrors.noteOf(open.error(), MirrorCode.NOT_COMPARED))
-                    ? Map.of("", open.error().message())
-                    : open.value());
+        .thenApply(open ->
+            open.isRefused()
+                    && MirrorCode.SOURCE_REFUSED.isOf(
+                        MirrorErrors.noteOf(open.error(), MirrorCode.NOT_COMPARED))
+                ? Map.of("", open.error().message())
+                : open.value());
   }
 }

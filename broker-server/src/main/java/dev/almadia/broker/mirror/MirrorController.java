@@ -90,13 +90,11 @@ final class MirrorController implements MetadataDuty.Owner<MirrorController.Term
         .forEach((name, stored) -> names.put(stored.getMirror().getMirrorId(), name));
     syncs.keySet().retainAll(names.keySet());
     // The rounds of a deposed leader are older than all of its successor's.
-    names.forEach(
-        (id, name) ->
-            syncs.computeIfAbsent(
-                id,
-                same ->
-                    new MirrorSync(
-                        context, name, () -> (term.number() << Integer.SIZE) + ++rounds)));
+    names.forEach((id, name) ->
+        syncs.computeIfAbsent(
+            id,
+            same ->
+                new MirrorSync(context, name, () -> (term.number() << Integer.SIZE) + ++rounds)));
     return syncs;
   }
 }

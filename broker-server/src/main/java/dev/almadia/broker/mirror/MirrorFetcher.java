@@ -135,20 +135,14 @@ final class MirrorFetcher {
         Math.min(freeBytes.getAsLong(), MirrorSpecs.bytesPerSecond(stored.getMirror()) / 2)
             / Math.max(1, busy.size() + byLeader.size());
     int bytesMax = (int) Math.max(FETCH_BYTES_MIN, Math.min(FETCH_BYTES_MAX, share));
-    byLeader.forEach(
-        (leader, partitions) -> {
-          boolean leavesOut = partitions.keySet().removeIf(MirrorDuty::isCommitting);
-          if (partitions.isEmpty() || freeBytes.getAsLong() <= 0) {
-            waitsForCommit = true;
-          } else {
-            send(
-                stored.getMirror(),
-                leader,
-                partitions,
-                bytesMax,
-                leavesOut ? SHORT_WAIT_MS : WAIT_MS);
-          }
-        });
+    byLeader.forEach((leader, partitions) -> {
+      boolean leavesOut = partitions.keySet().removeIf(MirrorDuty::isCommitting);
+      if (partitions.isEmpty() || freeBytes.getAsLong() <= 0) {
+        waitsForCommit = true;
+      } else {
+        send(stored.getMirror(), leader, partitions, bytesMax, leavesOut ? SHORT_WAIT_MS : WAIT_MS);
+      }
+    });
   }
 
   /** Finds a duty's partition on the source, or tells the duty why there is none. */
@@ -209,12 +203,11 @@ final class MirrorFetcher {
     MirrorSource source = sources.of(mirror);
     List<Asked> asked = new ArrayList<>();
     List<MirrorSource.Read> reads = new ArrayList<>();
-    partitions.forEach(
-        (duty, partition) -> {
-          FetchPlan plan = duty.beginFetch();
-          asked.add(new Asked(duty, plan, duty.topic().config()));
-          reads.add(new MirrorSource.Read(partition, plan.offset()));
-        });
+    partitions.forEach((duty, partition) -> {
+      FetchPlan plan = duty.beginFetch();
+      asked.add(new Asked(duty, plan, duty.topic().config()));
+      reads.add(new MirrorSource.Read(partition, plan.offset()));
+    });
     busy.add(leader);
     long askedMs = broker.wallMillis();
     long askedNanos = broker.nanoTime();

@@ -130,9 +130,8 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
                         .start()))
         .addMethod(
             MirrorServiceGrpc.getListMirrorsMethod(),
-            Answers.unary(
-                (request, call) ->
-                    context.broker().metadataBarrier(call.deadline()).thenApply(ok -> list())))
+            Answers.unary((request, call) ->
+                context.broker().metadataBarrier(call.deadline()).thenApply(ok -> list())))
         .addMethod(MirrorServiceGrpc.getVerifyMirrorMethod(), Answers.unary(verifier::verify))
         .build();
   }
@@ -174,22 +173,20 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
                     .thenApply(known -> answer);
     return ServerMethodDefinition.create(
         method,
-        Answers.unary(
-            (request, call) -> {
-              Features.checkBeforeForwarding(Feature.MIRRORS, context.image()).require();
-              return leader.start(
-                  call,
-                  request,
-                  effect,
-                  () ->
-                      context
-                          .broker()
-                          .metadataBarrier(call.deadline())
-                          .thenCompose(
-                              ok ->
-                                  Async.startOn(context.timer(), () -> steps.apply(request, call)))
-                          .thenCompose(propagate));
-            }));
+        Answers.unary((request, call) -> {
+          Features.checkBeforeForwarding(Feature.MIRRORS, context.image()).require();
+          return leader.start(
+              call,
+              request,
+              effect,
+              () ->
+                  context
+                      .broker()
+                      .metadataBarrier(call.deadline())
+                      .thenCompose(
+                          ok -> Async.startOn(context.timer(), () -> steps.apply(request, call)))
+                      .thenCompose(propagate));
+        }));
   }
 
   @Override

@@ -70,11 +70,10 @@ public interface MirrorSource extends AutoCloseable {
   default CompletableFuture<Map<String, String>> openTransactions(Collection<String> topics) {
     SourceLists lists = new SourceLists(this, Set.copyOf(topics));
     return kind()
-        .thenCompose(
-            kind ->
-                kind == Kind.ALMADIA
-                    ? lists.openTransactions()
-                    : CompletableFuture.completedFuture(Map.of()));
+        .thenCompose(kind ->
+            kind == Kind.ALMADIA
+                ? lists.openTransactions()
+                : CompletableFuture.completedFuture(Map.of()));
   }
 
   /** Describes those of the named topics that exist; all topics for null. */

@@ -134,9 +134,8 @@ final class MirrorSync {
 
   private Map<MirrorCode, Compared> compared() {
     Map<MirrorCode, Compared> all = new EnumMap<>(results);
-    failures.forEach(
-        (code, why) ->
-            all.put(code, MirrorGaps.afterFailure(results.getOrDefault(code, NOTHING), why)));
+    failures.forEach((code, why) ->
+        all.put(code, MirrorGaps.afterFailure(results.getOrDefault(code, NOTHING), why)));
     return all;
   }
 
@@ -167,11 +166,10 @@ final class MirrorSync {
   CompletableFuture<Decision.Ok> freshRound() {
     if (fresh == null || fresh.isDone()) {
       fresh =
-          turns.run(
-              () -> {
-                fresh = null;
-                return round(true);
-              });
+          turns.run(() -> {
+            fresh = null;
+            return round(true);
+          });
     }
     return fresh.copy();
   }
@@ -180,41 +178,36 @@ final class MirrorSync {
   private CompletableFuture<Decision.Ok> round(boolean withConfigs) {
     nextRoundNanos = context.broker().nanoTime() + ROUND_NANOS;
     return step(MirrorCode.SETTINGS_NOT_COPIED, () -> copyTopics(withConfigs))
-        .thenCompose(
-            ok ->
-                Async.all(
-                    copiers.entrySet().stream()
-                        .map(
-                            one ->
-                                step(one.getKey(), () -> one.getValue().copy(mirror(), topics())))
-                        .toList()))
+        .thenCompose(ok ->
+            Async.all(
+                copiers.entrySet().stream()
+                    .map(one -> step(one.getKey(), () -> one.getValue().copy(mirror(), topics())))
+                    .toList()))
         .thenCompose(all -> context.facts(mirror(), Set.of()))
-        .thenCompose(
-            found -> {
-              facts = found;
-              factsNanos = context.broker().nanoTime();
-              watchPromoted();
-              return found.failure() == null
-                  ? CompletableFuture.completedFuture(found.reports())
-                  : context.reports(mirror());
-            })
+        .thenCompose(found -> {
+          facts = found;
+          factsNanos = context.broker().nanoTime();
+          watchPromoted();
+          return found.failure() == null
+              ? CompletableFuture.completedFuture(found.reports())
+              : context.reports(mirror());
+        })
         .thenApply(this::judge);
   }
 
   private CompletableFuture<Decision.Ok> step(
       MirrorCode code, Supplier<CompletableFuture<Compared>> work) {
     return Async.decided(context.await(Async.startOn(context.timer(), work)))
-        .thenApply(
-            outcome -> {
-              if (!outcome.isRefused()) {
-                failures.remove(code);
-                results.put(code, outcome.value());
-              } else if (failures.put(code, MirrorErrors.noteOf(outcome.error(), code)) == null
-                  && failures.size() == 1) {
-                LOG.warn("Mirror {}: {}", name, outcome.error().message());
-              }
-              return Decision.Ok.OK;
-            });
+        .thenApply(outcome -> {
+          if (!outcome.isRefused()) {
+            failures.remove(code);
+            results.put(code, outcome.value());
+          } else if (failures.put(code, MirrorErrors.noteOf(outcome.error(), code)) == null
+              && failures.size() == 1) {
+            LOG.warn("Mirror {}: {}", name, outcome.error().message());
+          }
+          return Decision.Ok.OK;
+        });
   }
 
   private CompletableFuture<Compared> copyTopics(boolean withConfigs) {
@@ -229,13 +222,12 @@ final class MirrorSync {
 
   /** Keeps a round's problems. Only the round that tried an adoption knows why it failed. */
   TopicRound remember(TopicRound round) {
-    round.problems.replaceAll(
-        (topic, note) -> {
-          MirrorNote before = topicProblems.getOrDefault(topic, note);
-          return MirrorCode.NAME_TAKEN.isOf(note) && MirrorCode.NOT_ADOPTED.isOf(before)
-              ? before
-              : note;
-        });
+    round.problems.replaceAll((topic, note) -> {
+      MirrorNote before = topicProblems.getOrDefault(topic, note);
+      return MirrorCode.NAME_TAKEN.isOf(note) && MirrorCode.NOT_ADOPTED.isOf(before)
+          ? before
+          : note;
+    });
     topicProblems = round.problems;
     // An adoption ends the gaps that the round before it has found.
     results.computeIfPresent(

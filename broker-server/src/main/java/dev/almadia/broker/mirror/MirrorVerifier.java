@@ -61,20 +61,19 @@ final class MirrorVerifier {
   CompletableFuture<VerifyMirrorResponse> verify(VerifyMirrorRequest request, CallContext call) {
     return broker
         .metadataBarrier(call.deadline())
-        .thenCompose(
-            ok -> {
-              MetadataImage image = broker.image();
-              Mirror mirror = MirrorSpecs.find(image, request.getMirror()).value().getMirror();
-              TopicImage topic = MirrorSpecs.topicOf(image, mirror, request.getTopic()).value();
-              return leaders
-                  .unary(MirrorServiceGrpc.getVerifyMirrorMethod(), request, Forwarder.Effect.READ)
-                  .serving(call)
-                  .about(topic)
-                  .start(
-                      leaders.budget(call.deadline()),
-                      () -> leaders.route(topic, request.getPartition(), call.hop()),
-                      new Page(mirror, topic, request, call)::verify);
-            });
+        .thenCompose(ok -> {
+          MetadataImage image = broker.image();
+          Mirror mirror = MirrorSpecs.find(image, request.getMirror()).value().getMirror();
+          TopicImage topic = MirrorSpecs.topicOf(image, mirror, request.getTopic()).value();
+          return leaders
+              .unary(MirrorServiceGrpc.getVerifyMirrorMethod(), request, Forwarder.Effect.READ)
+              .serving(call)
+              .about(topic)
+              .start(
+                  leaders.budget(call.deadline()),
+                  () -> leaders.route(topic, request.getPartition(), call.hop()),
+                  new Page(mirror, topic, request, call)::verify);
+        });
   }
 
   private static CompletableFuture<VerifyMirrorResponse.Builder> differs(String how) {
@@ -104,20 +103,15 @@ final class MirrorVerifier {
       return sources
           .of(mirror)
           .describe(List.of(topic.name()))
-          .thenCompose(
-              description ->
-                  partition
-                      .confirmLeader()
-                      .thenCompose(
-                          view -> {
-                            long end =
-                                Math.min(
-                                    view.highWatermark(),
-                                    partition.mirrorState().getCopiedOffset());
-                            return read(
-                                    partition, view, end, description.topics().get(topic.name()))
-                                .thenApply(page -> page.setEndOffset(end).build());
-                          }))
+          .thenCompose(description ->
+              partition
+                  .confirmLeader()
+                  .thenCompose(view -> {
+                    long end =
+                        Math.min(view.highWatermark(), partition.mirrorState().getCopiedOffset());
+                    return read(partition, view, end, description.topics().get(topic.name()))
+                        .thenApply(page -> page.setEndOffset(end).build());
+                  }))
           .thenCompose(page -> Async.startOn(context.timer(), () -> note(leader, page)));
     }
 
@@ -143,18 +137,17 @@ final class MirrorVerifier {
       return sources
           .of(mirror)
           .ranges(List.of(there))
-          .thenCompose(
-              ranges -> {
-                SourceRange range = ranges.get(there);
-                if (range == null) {
-                  throw MirrorErrors.ofSource(
-                      MirrorCode.SOURCE_UNREACHABLE.note(
-                          "the partition's leader on the source does not answer"));
-                }
-                return range.start() < start
-                    ? differs(Completeness.startsLater(range.start(), start))
-                    : fetch(partition, view, end, there);
-              });
+          .thenCompose(ranges -> {
+            SourceRange range = ranges.get(there);
+            if (range == null) {
+              throw MirrorErrors.ofSource(
+                  MirrorCode.SOURCE_UNREACHABLE.note(
+                      "the partition's leader on the source does not answer"));
+            }
+            return range.start() < start
+                ? differs(Completeness.startsLater(range.start(), start))
+                : fetch(partition, view, end, there);
+          });
     }
 
     private CompletableFuture<VerifyMirrorResponse.Builder> fetch(
@@ -167,22 +160,21 @@ final class MirrorVerifier {
       return sources
           .of(mirror)
           .fetch(List.of(read), PAGE_BYTES, 0)
-          .thenCompose(
-              answers -> {
-                if (answers.get(0) instanceof Fetched.Failed failed) {
-                  throw MirrorErrors.ofSource(failed.note());
-                }
-                if (answers.get(0) instanceof Fetched.OutOfRange outside) {
-                  return outside.range().start() > from
-                      ? skipTo(outside.range().start())
-                      : differs("the source ends at offset " + outside.range().end());
-                }
-                return compare(
-                    partition,
-                    view,
-                    new Scan.Range(from, 0, PAGE_BYTES).until(end),
-                    (Fetched.Records) answers.get(0));
-              });
+          .thenCompose(answers -> {
+            if (answers.get(0) instanceof Fetched.Failed failed) {
+              throw MirrorErrors.ofSource(failed.note());
+            }
+            if (answers.get(0) instanceof Fetched.OutOfRange outside) {
+              return outside.range().start() > from
+                  ? skipTo(outside.range().start())
+                  : differs("the source ends at offset " + outside.range().end());
+            }
+            return compare(
+                partition,
+                view,
+                new Scan.Range(from, 0, PAGE_BYTES).until(end),
+                (Fetched.Records) answers.get(0));
+          });
     }
 
     private CompletableFuture<VerifyMirrorResponse.Builder> compare(
@@ -197,28 +189,27 @@ final class MirrorVerifier {
           broker.deadlineAfter(CATCH_UP_MS),
           call.context(),
           () -> waited.complete(Decision.Ok.OK));
-      return waited.thenCompose(
-          ok ->
-              partition.read(
-                  partitions.filterLane(),
-                  () -> {
-                    LocalBatches local = LocalBatches.committed(partition, view, range);
-                    var keys =
-                        isCompacted
-                            ? new LocalKeys(
-                                partition, partition.mirrorState().getCopiedOffset() >= sourceEnd)
-                            : null;
-                    return new PageComparison(
-                            range.offset(),
-                            Math.min(range.endOffset(), local.nextOffset()),
-                            keys,
-                            showsKeys)
-                        .run(local.batches(), fetched);
-                  }));
+      return waited.thenCompose(ok ->
+          partition.read(
+              partitions.filterLane(),
+              () -> {
+                LocalBatches local = LocalBatches.committed(partition, view, range);
+                var keys =
+                    isCompacted
+                        ? new LocalKeys(
+                            partition, partition.mirrorState().getCopiedOffset() >= sourceEnd)
+                        : null;
+                return new PageComparison(
+                        range.offset(),
+                        Math.min(range.endOffset(), local.nextOffset()),
+                        keys,
+                        showsKeys)
+                    .run(local.batches(), fetched);
+              }));
     }
   }
 
-  private record LocalKeys(Partition partition, @Override boolean isCaughtUp)
+  private record LocalKeys(Partition partition, boolean isCaughtUp)
       implements PageComparison.Compacted {
     @Override
     public boolean covers(long offset) {

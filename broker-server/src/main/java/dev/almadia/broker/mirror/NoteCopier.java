@@ -80,85 +80,77 @@ final class NoteCopier {
             });
     return context
         .await(pages.read(source, "", 1))
-        .thenCompose(
-            ok -> {
-              listed.removeIf(note -> note.equals(sent.get(note.getProducerId())));
-              return listed.isEmpty()
-                  ? CompletableFuture.completedFuture(List.<MirrorGap>of())
-                  : context
-                      .await(withEnds(source, mirror, listed))
-                      .thenCompose(notes -> storeWhenReached(mirror, topics, notes, POLLS_MAX));
-            })
-        .exceptionally(
-            thrown -> {
-              BrokerError error = Async.errorOf(thrown);
-              boolean isLasting =
-                  error.reason() == ErrorReason.ERROR_REASON_TRANSACTION_LIMIT
-                      || MirrorCode.SOURCE_REFUSED.isOf(
-                          MirrorErrors.noteOf(error, MirrorCode.NOT_STORED));
-              return List.of(
-                  SourceNotes.gap(
-                      isLasting ? MIRROR_GAP_KIND_LEFT_OUT : MIRROR_GAP_KIND_BEHIND,
-                      listed,
-                      error.message()));
-            })
-        .thenApply(
-            more -> {
-              gaps.addAll(more);
-              if (!kept.isEmpty()) {
-                gaps.add(
-                    SourceNotes.gap(
-                        MIRROR_GAP_KIND_LEFT_OUT,
-                        List.copyOf(kept.values()),
-                        "they have run here, and their commit metadata differs from the source's; check it before the next run, and run each on one side only"));
-              }
-              return gaps;
-            });
+        .thenCompose(ok -> {
+          listed.removeIf(note -> note.equals(sent.get(note.getProducerId())));
+          return listed.isEmpty()
+              ? CompletableFuture.completedFuture(List.<MirrorGap>of())
+              : context
+                  .await(withEnds(source, mirror, listed))
+                  .thenCompose(notes -> storeWhenReached(mirror, topics, notes, POLLS_MAX));
+        })
+        .exceptionally(thrown -> {
+          BrokerError error = Async.errorOf(thrown);
+          boolean isLasting =
+              error.reason() == ErrorReason.ERROR_REASON_TRANSACTION_LIMIT
+                  || MirrorCode.SOURCE_REFUSED.isOf(
+                      MirrorErrors.noteOf(error, MirrorCode.NOT_STORED));
+          return List.of(
+              SourceNotes.gap(
+                  isLasting ? MIRROR_GAP_KIND_LEFT_OUT : MIRROR_GAP_KIND_BEHIND,
+                  listed,
+                  error.message()));
+        })
+        .thenApply(more -> {
+          gaps.addAll(more);
+          if (!kept.isEmpty()) {
+            gaps.add(
+                SourceNotes.gap(
+                    MIRROR_GAP_KIND_LEFT_OUT,
+                    List.copyOf(kept.values()),
+                    "they have run here, and their commit metadata differs from the source's; check it before the next run, and run each on one side only"));
+          }
+          return gaps;
+        });
   }
 
   private static CompletableFuture<SourceNotes> withEnds(
       MirrorSource source, Mirror mirror, List<ProducerNote> notes) {
     return source
         .describe(null)
-        .thenCompose(
-            found -> {
-              List<SourceTopic> topics =
-                  List.copyOf(
-                      Maps.filterKeys(found.topics(), MirrorSpecs.selection(mirror)::test)
-                          .values());
-              return source
-                  .ranges(topics.stream().flatMap(topic -> topic.partitions().stream()).toList())
-                  .thenApply(ranges -> new SourceNotes(notes, topics, ranges));
-            });
+        .thenCompose(found -> {
+          List<SourceTopic> topics =
+              List.copyOf(
+                  Maps.filterKeys(found.topics(), MirrorSpecs.selection(mirror)::test).values());
+          return source
+              .ranges(topics.stream().flatMap(topic -> topic.partitions().stream()).toList())
+              .thenApply(ranges -> new SourceNotes(notes, topics, ranges));
+        });
   }
 
   private CompletableFuture<List<MirrorGap>> storeWhenReached(
       Mirror mirror, List<TopicImage> topics, SourceNotes newest, int polls) {
     return context
         .reports(mirror)
-        .thenCompose(
-            reports -> {
-              MirrorGap gap = newest.obstacle(mirror, topics, reports);
-              if (gap == null) {
-                waiting = null;
-                return store(newest, topics).thenApply(ok -> List.of());
-              }
-              if (gap.getKind() == MIRROR_GAP_KIND_BEHIND && polls > 0) {
-                return Async.pause(context.broker(), POLL_MS)
-                    .thenCompose(over -> storeWhenReached(mirror, topics, newest, polls - 1));
-              }
-              SourceNotes older = Objects.requireNonNullElse(waiting, newest);
-              MirrorGap ofOlder = older.obstacle(mirror, topics, reports);
-              waiting =
-                  ofOlder != null
-                          && ofOlder.getKind() == MIRROR_GAP_KIND_BEHIND
-                          && older.hasAllEnds()
-                      ? older
-                      : newest;
-              return ofOlder == null
-                  ? store(older, topics).thenApply(ok -> List.of(gap))
-                  : CompletableFuture.completedFuture(List.of(gap));
-            });
+        .thenCompose(reports -> {
+          MirrorGap gap = newest.obstacle(mirror, topics, reports);
+          if (gap == null) {
+            waiting = null;
+            return store(newest, topics).thenApply(ok -> List.of());
+          }
+          if (gap.getKind() == MIRROR_GAP_KIND_BEHIND && polls > 0) {
+            return Async.pause(context.broker(), POLL_MS)
+                .thenCompose(over -> storeWhenReached(mirror, topics, newest, polls - 1));
+          }
+          SourceNotes older = Objects.requireNonNullElse(waiting, newest);
+          MirrorGap ofOlder = older.obstacle(mirror, topics, reports);
+          waiting =
+              ofOlder != null && ofOlder.getKind() == MIRROR_GAP_KIND_BEHIND && older.hasAllEnds()
+                  ? older
+                  : newest;
+          return ofOlder == null
+              ? store(older, topics).thenApply(ok -> List.of(gap))
+              : CompletableFuture.completedFuture(List.of(gap));
+        });
   }
 
   private CompletableFuture<Decision.Ok> store(SourceNotes reached, List<TopicImage> topics) {
@@ -180,17 +172,16 @@ final class NoteCopier {
                   context
                       .groups()
                       .change(GroupCommand.newBuilder().setGroup(name).setCopy(copy).build(), null))
-              .thenAccept(
-                  result -> {
-                    if (result.hasFailure()) {
-                      throw new BrokerException(Failures.errorOf(result.getFailure()));
-                    }
-                    sent.put(name, note);
-                    kept.compute(
-                        name,
-                        (same, before) ->
-                            result.getProducer().getNote().equals(note.getNote()) ? null : note);
-                  });
+              .thenAccept(result -> {
+                if (result.hasFailure()) {
+                  throw new BrokerException(Failures.errorOf(result.getFailure()));
+                }
+                sent.put(name, note);
+                kept.compute(
+                    name,
+                    (same, before) ->
+                        result.getProducer().getNote().equals(note.getNote()) ? null : note);
+              });
         });
   }
 }

@@ -138,7 +138,7 @@ final class Promotion {
   private <T> void then(Supplier<CompletableFuture<T>> step, Consumer<T> next) {
     Async.whenDone(
         Async.startOn(context.timer(), step).thenAccept(next),
-        (unused, thrown) -> {
+        (_, thrown) -> {
           if (thrown != null) {
             done.completeExceptionally(thrown);
           }
@@ -173,12 +173,11 @@ final class Promotion {
                 topics,
                 topic -> change.apply(topic.origin().toBuilder()),
                 context.broker().wallMillis()))
-        .exceptionallyCompose(
-            thrown ->
-                Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH
-                        && !newest(topics).equals(topics)
-                    ? setOrigins(topics, change)
-                    : CompletableFuture.failedFuture(thrown));
+        .exceptionallyCompose(thrown ->
+            Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH
+                    && !newest(topics).equals(topics)
+                ? setOrigins(topics, change)
+                : CompletableFuture.failedFuture(thrown));
   }
 
   private Set<String> names() {
@@ -203,20 +202,17 @@ final class Promotion {
   private CompletableFuture<Look> look() {
     return context
         .facts(sync.mirror(), names())
-        .thenApply(
-            facts -> {
-              Completeness copy = sync.latestWith(facts);
-              String unrest =
-                  gate.obstacle(
-                      mirrored(),
-                      facts,
-                      TimeUnit.NANOSECONDS.toMillis(context.broker().nanoTime()));
-              boolean hasLogs =
-                  mirrored().stream()
-                      .flatMap(topic -> copy.ofLogs(topic, Completeness.Standard.EXACT).stream())
-                      .noneMatch(MirrorGaps::counts);
-              return lookAt(copy, Completeness.Standard.EXACT, unrest, unrest == null && hasLogs);
-            });
+        .thenApply(facts -> {
+          Completeness copy = sync.latestWith(facts);
+          String unrest =
+              gate.obstacle(
+                  mirrored(), facts, TimeUnit.NANOSECONDS.toMillis(context.broker().nanoTime()));
+          boolean hasLogs =
+              mirrored().stream()
+                  .flatMap(topic -> copy.ofLogs(topic, Completeness.Standard.EXACT).stream())
+                  .noneMatch(MirrorGaps::counts);
+          return lookAt(copy, Completeness.Standard.EXACT, unrest, unrest == null && hasLogs);
+        });
   }
 
   private Look lookAt(

@@ -112,10 +112,9 @@ final class QueueCopier implements Copier {
       for (StoredQueueGroup group : image.queueGroups().values()) {
         if (mirror.getWhole()
             && QueueImage.of(image, group).stream()
-                .anyMatch(
-                    queue ->
-                        topics.containsKey(queue.topic().name())
-                            && (queue.isCopy() || queue.isAdopted()))) {
+                .anyMatch(queue ->
+                    topics.containsKey(queue.topic().name())
+                        && (queue.isCopy() || queue.isAdopted()))) {
           names.add(group.getGroup());
         }
       }
@@ -137,16 +136,12 @@ final class QueueCopier implements Copier {
       return context
           .await(source.kind())
           .thenCompose(this::list)
-          .thenCompose(
-              listed ->
-                  names.isEmpty()
-                      ? CompletableFuture.completedFuture(compared())
-                      : copyAll(reports))
-          .thenApply(
-              compared -> {
-                earlier = reports;
-                return compared;
-              });
+          .thenCompose(listed ->
+              names.isEmpty() ? CompletableFuture.completedFuture(compared()) : copyAll(reports))
+          .thenApply(compared -> {
+            earlier = reports;
+            return compared;
+          });
     }
 
     private Compared compared() {
@@ -184,14 +179,13 @@ final class QueueCopier implements Copier {
           ? listFrom("", 0)
           : context
               .await(source.shareGroups())
-              .thenAccept(
-                  listed -> {
-                    checkCount(listed.size(), GROUPS_MAX, "share groups");
-                    memory
-                        .grow(listed.stream().mapToLong(name -> ITEM_BYTES + name.length()).sum())
-                        .require();
-                    names.addAll(listed);
-                  });
+              .thenAccept(listed -> {
+                checkCount(listed.size(), GROUPS_MAX, "share groups");
+                memory
+                    .grow(listed.stream().mapToLong(name -> ITEM_BYTES + name.length()).sum())
+                    .require();
+                names.addAll(listed);
+              });
     }
 
     private CompletableFuture<Void> listFrom(String token, int seen) {
@@ -199,17 +193,16 @@ final class QueueCopier implements Copier {
       return context
           .await(source.call(QueueServiceGrpc.getListQueueGroupsMethod(), request))
           .thenApply(Decision::value)
-          .thenCompose(
-              page -> {
-                int count = seen + Math.max(1, page.getGroupsCount());
-                checkCount(count, GROUPS_MAX, "queue groups");
-                page.getGroupsList().stream()
-                    .filter(group -> !queuesOf(group).isEmpty())
-                    .forEach(group -> names.add(group.getGroup()));
-                return page.getNextPageToken().isEmpty()
-                    ? CompletableFuture.completedFuture(null)
-                    : listFrom(page.getNextPageToken(), count);
-              });
+          .thenCompose(page -> {
+            int count = seen + Math.max(1, page.getGroupsCount());
+            checkCount(count, GROUPS_MAX, "queue groups");
+            page.getGroupsList().stream()
+                .filter(group -> !queuesOf(group).isEmpty())
+                .forEach(group -> names.add(group.getGroup()));
+            return page.getNextPageToken().isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : listFrom(page.getNextPageToken(), count);
+          });
     }
 
     private List<QueueInfo> queuesOf(QueueGroup group) {
@@ -221,19 +214,15 @@ final class QueueCopier implements Copier {
 
     /** The topics are identified after the positions are read, so none belongs to a newer topic. */
     private CompletableFuture<Compared> copyAll(MirrorReports reports) {
-      return forEach(
-              name ->
-                  Async.decided(context.await(read(name)).thenApply(this::narrowed))
-                      .thenAccept(answer -> answers.put(name, answer)))
+      return forEach(name ->
+              Async.decided(context.await(read(name)).thenApply(this::narrowed))
+                  .thenAccept(answer -> answers.put(name, answer)))
           .thenCompose(ok -> context.await(source.describe(List.copyOf(topics.keySet()))))
-          .thenAccept(
-              found ->
-                  topics
-                      .values()
-                      .removeIf(
-                          topic ->
-                              SourceTopic.mismatch(topic, found.topics().get(topic.name()))
-                                  != null))
+          .thenAccept(found ->
+              topics
+                  .values()
+                  .removeIf(topic ->
+                      SourceTopic.mismatch(topic, found.topics().get(topic.name())) != null))
           .thenCompose(same -> forEach(name -> copyGroup(name, reports)))
           .thenApply(ok -> compared());
     }
@@ -253,12 +242,11 @@ final class QueueCopier implements Copier {
           .call(
               QueueServiceGrpc.getGetQueueGroupMethod(),
               GetQueueGroupRequest.newBuilder().setGroup(name).build())
-          .thenApply(
-              answer ->
-                  answer.isRefused()
-                          && answer.error().reason() == ErrorReason.ERROR_REASON_QUEUE_NOT_FOUND
-                      ? SourceQueues.ABSENT
-                      : new SourceQueues(answer.value().getGroup(), false, ""));
+          .thenApply(answer ->
+              answer.isRefused()
+                      && answer.error().reason() == ErrorReason.ERROR_REASON_QUEUE_NOT_FOUND
+                  ? SourceQueues.ABSENT
+                  : new SourceQueues(answer.value().getGroup(), false, ""));
     }
 
     private SourceQueues narrowed(SourceQueues all) {
@@ -309,12 +297,11 @@ final class QueueCopier implements Copier {
                       plan.follow(new QueuePlan.Here(reports, earlier, oldestOffsets))
                           .map(this::store)
                           .orElse(CompletableFuture.completedFuture(image))))
-          .thenAccept(
-              outcome -> {
-                if (outcome.isRefused()) {
-                  plan.fail(isPassing(outcome.error()), outcome.error().message());
-                }
-              });
+          .thenAccept(outcome -> {
+            if (outcome.isRefused()) {
+              plan.fail(isPassing(outcome.error()), outcome.error().message());
+            }
+          });
     }
 
     private CompletableFuture<MetadataImage> store(MetadataCommand command) {

@@ -60,9 +60,8 @@ record SourceLists(MirrorSource source, Set<String> topics) {
               return page.getNextPageToken();
             })
         .read(source, "", 1)
-        .thenCompose(
-            ok ->
-                silent.isEmpty() ? CompletableFuture.completedFuture(ok) : addUnseen(silent, open))
+        .thenCompose(ok ->
+            silent.isEmpty() ? CompletableFuture.completedFuture(ok) : addUnseen(silent, open))
         .thenApply(ok -> open);
   }
 
@@ -114,24 +113,22 @@ record SourceLists(MirrorSource source, Set<String> topics) {
     CompletableFuture<Decision.Ok> read(MirrorSource source, String token, int number) {
       return source
           .call(method, requestOf.apply(token))
-          .thenCompose(
-              page -> {
-                if (page.isRefused()) {
-                  boolean isDenied =
-                      Failures.codeOf(page.error()) == Status.Code.PERMISSION_DENIED.value();
-                  throw failure(
-                      isDenied ? MirrorCode.SOURCE_REFUSED : MirrorCode.SOURCE_UNREACHABLE,
-                      page.error().message());
-                }
-                if (number > PAGES_MAX) {
-                  throw failure(
-                      MirrorCode.SOURCE_UNREACHABLE, "it has over " + PAGES_MAX + " pages");
-                }
-                String next = take.apply(page.value());
-                return next.isEmpty()
-                    ? CompletableFuture.completedFuture(Decision.Ok.OK)
-                    : read(source, next, number + 1);
-              });
+          .thenCompose(page -> {
+            if (page.isRefused()) {
+              boolean isDenied =
+                  Failures.codeOf(page.error()) == Status.Code.PERMISSION_DENIED.value();
+              throw failure(
+                  isDenied ? MirrorCode.SOURCE_REFUSED : MirrorCode.SOURCE_UNREACHABLE,
+                  page.error().message());
+            }
+            if (number > PAGES_MAX) {
+              throw failure(MirrorCode.SOURCE_UNREACHABLE, "it has over " + PAGES_MAX + " pages");
+            }
+            String next = take.apply(page.value());
+            return next.isEmpty()
+                ? CompletableFuture.completedFuture(Decision.Ok.OK)
+                : read(source, next, number + 1);
+          });
     }
 
     private RuntimeException failure(MirrorCode code, String why) {

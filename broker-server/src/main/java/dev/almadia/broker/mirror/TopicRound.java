@@ -107,17 +107,16 @@ final class TopicRound {
   /** The gaps of the topics that this round has compared, and of those that it has skipped. */
   Compared compared() {
     List<MirrorGap> gaps = new ArrayList<>(leftOut);
-    problems.forEach(
-        (topic, note) ->
-            gaps.add(
-                MirrorGap.newBuilder()
-                    .setKind(
-                        delayed.contains(topic)
-                            ? MirrorGapKind.MIRROR_GAP_KIND_BEHIND
-                            : MirrorGapKind.MIRROR_GAP_KIND_BLOCKED)
-                    .setTopic(topic)
-                    .setNote(note)
-                    .build()));
+    problems.forEach((topic, note) ->
+        gaps.add(
+            MirrorGap.newBuilder()
+                .setKind(
+                    delayed.contains(topic)
+                        ? MirrorGapKind.MIRROR_GAP_KIND_BEHIND
+                        : MirrorGapKind.MIRROR_GAP_KIND_BLOCKED)
+                .setTopic(topic)
+                .setNote(note)
+                .build()));
     return new Compared(
         Sets.union(comparedTopics, problems.keySet()).immutableCopy(), gaps, List.of());
   }
@@ -141,19 +140,16 @@ final class TopicRound {
     Mirror mirror = stored.getMirror();
     return context
         .await(source.describe(null))
-        .thenCompose(
-            description -> {
-              sourceTopics = description.topics().keySet();
-              List<SourceTopic> topics =
-                  select(stored, description.topics().values(), copiesConfigs);
-              return read(mirror, topics.stream().map(SourceTopic::name).toList())
-                  .thenCompose(
-                      settings ->
-                          Async.inTurn(
-                              context.broker(),
-                              topics,
-                              topic -> copy(mirror, topic, settings.get(topic.name()))));
-            })
+        .thenCompose(description -> {
+          sourceTopics = description.topics().keySet();
+          List<SourceTopic> topics = select(stored, description.topics().values(), copiesConfigs);
+          return read(mirror, topics.stream().map(SourceTopic::name).toList())
+              .thenCompose(settings ->
+                  Async.inTurn(
+                      context.broker(),
+                      topics,
+                      topic -> copy(mirror, topic, settings.get(topic.name()))));
+        })
         .thenApply(ok -> this);
   }
 
@@ -203,10 +199,9 @@ final class TopicRound {
     if (kind == MirrorSource.Kind.ALMADIA && !names.isEmpty()) {
       return context
           .await(new SourceLists(source, Set.copyOf(names)).originals())
-          .thenApply(
-              all ->
-                  Maps.transformValues(
-                      all, one -> settingsOf(new CopiedSettings(mirror, one, batchBytesMax))));
+          .thenApply(all ->
+              Maps.transformValues(
+                  all, one -> settingsOf(new CopiedSettings(mirror, one, batchBytesMax))));
     }
     return context
         .await(source.configs(names))
@@ -307,9 +302,8 @@ final class TopicRound {
             + topic.partitions().size()
             + " partitions: ";
     return attempt(name, notGrown, change(mirror, topic, here -> growth(here, topic)))
-        .thenCompose(
-            grown ->
-                attempt(name, "", change(mirror, topic, here -> update(image, here, settings))));
+        .thenCompose(grown ->
+            attempt(name, "", change(mirror, topic, here -> update(image, here, settings))));
   }
 
   private void tellChanges(Topic present, Settings settings) {
@@ -326,17 +320,16 @@ final class TopicRound {
   private CompletableFuture<?> attempt(
       String topic, String prefix, CompletableFuture<MetadataImage> step) {
     return Async.decided(step)
-        .thenAccept(
-            outcome -> {
-              if (outcome.isRefused() && !problems.containsKey(topic)) {
-                BrokerError error = outcome.error();
-                addProblem(topic, prefix + error.message());
-                if (Retryable.isForRepeatable(error)
-                    || error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH) {
-                  delayed.add(topic);
-                }
-              }
-            });
+        .thenAccept(outcome -> {
+          if (outcome.isRefused() && !problems.containsKey(topic)) {
+            BrokerError error = outcome.error();
+            addProblem(topic, prefix + error.message());
+            if (Retryable.isForRepeatable(error)
+                || error.reason() == ErrorReason.ERROR_REASON_ETAG_MISMATCH) {
+              delayed.add(topic);
+            }
+          }
+        });
   }
 
   private CompletableFuture<?> skip(String topic, String why) {
@@ -386,18 +379,17 @@ final class TopicRound {
     request.getSourcesBuilder().addCluster(TopicImage.REPLICATION_FACTOR);
     CreateTopicRequest complete = TopicInheritance.ofMirrored(request.build(), image);
     return TopicCommands.create(image, complete, limits(), context.broker().wallMillis())
-        .map(
-            command -> {
-              MetadataCommand.Builder mirrored = command.toBuilder();
-              // The new logs are at revision 0, so any higher one switches them on.
-              mirrored
-                  .getCreateTopicBuilder()
-                  .getTopicBuilder()
-                  .getConfigBuilder()
-                  .setMirroredFrom(
-                      withScope(MirrorSpecs.originOf(mirror, topic).setRevision(1), settings));
-              return mirrored.build();
-            });
+        .map(command -> {
+          MetadataCommand.Builder mirrored = command.toBuilder();
+          // The new logs are at revision 0, so any higher one switches them on.
+          mirrored
+              .getCreateTopicBuilder()
+              .getTopicBuilder()
+              .getConfigBuilder()
+              .setMirroredFrom(
+                  withScope(MirrorSpecs.originOf(mirror, topic).setRevision(1), settings));
+          return mirrored.build();
+        });
   }
 
   private Decision<MetadataCommand> growth(TopicImage here, SourceTopic topic) {
@@ -414,15 +406,14 @@ final class TopicRound {
         UpdateTopicRequest.newBuilder().setTopic(settings.copy.apply(Topics.toProto(here)));
     request.getUpdateMaskBuilder().addAllPaths(settings.scope.settings()).addPaths("labels");
     return TopicCommands.update(base, request.build(), context.broker().wallMillis())
-        .map(
-            command -> {
-              MetadataCommand.Builder scoped = command.toBuilder();
-              scoped
-                  .getUpdateTopicBuilder()
-                  .getConfigBuilder()
-                  .setMirroredFrom(withScope(here.origin().toBuilder(), settings));
-              return scoped.build();
-            });
+        .map(command -> {
+          MetadataCommand.Builder scoped = command.toBuilder();
+          scoped
+              .getUpdateTopicBuilder()
+              .getConfigBuilder()
+              .setMirroredFrom(withScope(here.origin().toBuilder(), settings));
+          return scoped.build();
+        });
   }
 
   static MirrorOrigin.Builder withScope(MirrorOrigin.Builder origin, Settings settings) {

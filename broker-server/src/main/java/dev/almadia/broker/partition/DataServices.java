@@ -242,19 +242,16 @@ public final class DataServices implements AutoCloseable {
             ServerCalls.asyncUnaryCall(new FetchPartitionsHandler(reads, fetches)::serve))
         .addMethod(
             DataMethods.SUBSCRIBE,
-            ServerCalls.asyncServerStreamingCall(
-                (request, observer) ->
-                    subscriptions.subscribe(
-                        request,
-                        CallContext.current(),
-                        (ServerCallStreamObserver<OpaqueSubscribeResponse>) observer)))
+            ServerCalls.asyncServerStreamingCall((request, observer) ->
+                subscriptions.subscribe(
+                    request,
+                    CallContext.current(),
+                    (ServerCallStreamObserver<OpaqueSubscribeResponse>) observer)))
         .addMethod(
             DataMethods.CONSUME,
-            ServerCalls.asyncBidiStreamingCall(
-                out ->
-                    consumes.consume(
-                        CallContext.current(),
-                        (ServerCallStreamObserver<OpaqueConsumeResponse>) out)))
+            ServerCalls.asyncBidiStreamingCall(out ->
+                consumes.consume(
+                    CallContext.current(), (ServerCallStreamObserver<OpaqueConsumeResponse>) out)))
         .addMethod(DataMethods.RESOLVE, Answers.unary(reads.offsets()::resolve))
         .addMethod(DataMethods.GET_LATEST, Answers.unary(compaction::latest))
         .build();

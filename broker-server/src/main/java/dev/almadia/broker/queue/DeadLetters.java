@@ -134,11 +134,10 @@ final class DeadLetters {
                 ok ->
                     lane.partition.read(
                         broker.readPool(), () -> lettersOf(lane, facts, target, dead)))
-            .thenCompose(
-                letters ->
-                    transactions
-                        .begin(TIMEOUT_MS, CALL)
-                        .thenCompose(handle -> commit(lane, facts.queue(), letters, handle))),
+            .thenCompose(letters ->
+                transactions
+                    .begin(TIMEOUT_MS, CALL)
+                    .thenCompose(handle -> commit(lane, facts.queue(), letters, handle))),
         committed -> {
           failures.set(0);
           isBusy.set(false);
@@ -182,10 +181,9 @@ final class DeadLetters {
                   request.value(), CALL.in(Context.ROOT.withValue(CallRights.KEY, eachTry)));
             },
             broker.timers())
-        .exceptionallyCompose(
-            thrown ->
-                Async.decided(transactions.abort(handle, CALL))
-                    .thenCompose(aborted -> CompletableFuture.failedFuture(thrown)));
+        .exceptionallyCompose(thrown ->
+            Async.decided(transactions.abort(handle, CALL))
+                .thenCompose(aborted -> CompletableFuture.failedFuture(thrown)));
   }
 
   private static List<Letter> lettersOf(
@@ -212,15 +210,13 @@ final class DeadLetters {
               .map(
                   one -> one.getRecord().toBuilder().clearRecordId().addAllHeaders(headers).build())
               .filter(whole -> whole.getSerializedSize() <= bytesMax)
-              .orElseGet(
-                  () ->
-                      Record.newBuilder()
-                          .addHeaders(
-                              header(
-                                  "almadia-record-omitted",
-                                  found.isEmpty() ? "removed" : "too large"))
-                          .addAllHeaders(headers)
-                          .build());
+              .orElseGet(() ->
+                  Record.newBuilder()
+                      .addHeaders(
+                          header(
+                              "almadia-record-omitted", found.isEmpty() ? "removed" : "too large"))
+                      .addAllHeaders(headers)
+                      .build());
       bytes += copy.getSerializedSize();
       letters.add(
           new Letter(

@@ -35,9 +35,8 @@ final class DueAge {
     }
     boolean isScheduled = facts.config().getScheduled();
     List<Long> offsets =
-        lane.peek(
-                (queue, now) ->
-                    new JobListing(queue, now).firstDue(isScheduled ? SCHEDULED_MAX : 1))
+        lane.peek((queue, now) ->
+                new JobListing(queue, now).firstDue(isScheduled ? SCHEDULED_MAX : 1))
             .orElse(List.of());
     if (offsets.isEmpty() || offsets.get(0) < view.logStartOffset()) {
       return 0;
@@ -74,11 +73,9 @@ final class DueAge {
     try {
       return finder
           .apply(offset)
-          .map(
-              one ->
-                  new Times(
-                      one.getAppendTimeMs(),
-                      Math.max(one.getAppendTimeMs(), Leasing.dueMsOf(one))));
+          .map(one ->
+              new Times(
+                  one.getAppendTimeMs(), Math.max(one.getAppendTimeMs(), Leasing.dueMsOf(one))));
     } catch (BrokerException e) {
       // The figures of a queue do not wait for the object store. The next call finds it loaded.
       return Optional.empty();

@@ -60,12 +60,11 @@ final class JobHandler {
     return Async.ifAccepted(
             QueueChecks.check(request),
             ok -> lookup.find(request.getGroup(), request.getTopic(), named, call))
-        .thenCompose(
-            queue -> {
-              Page page = new Page(queue, request, call);
-              page.next();
-              return page.answer;
-            });
+        .thenCompose(queue -> {
+          Page page = new Page(queue, request, call);
+          page.next();
+          return page.answer;
+        });
   }
 
   /** It is not repeated after a lost answer, because it could end the next worker's lease. */
@@ -76,19 +75,18 @@ final class JobHandler {
             ok ->
                 lookup.find(
                     request.getGroup(), request.getTopic(), List.of(request.getPartition()), call))
-        .thenCompose(
-            queue -> {
-              CallLaneRequest.Builder change =
-                  CallLaneRequest.newBuilder().setLane(queue.lane(request.getPartition()));
-              change
-                  .getChangeJobBuilder()
-                  .setRequest(
-                      request.toBuilder()
-                          .setReason(JobNotes.cut(request.getReason(), JobNotes.ERROR_CHARS_MAX)))
-                  .setPrincipal(call.caller().principal());
-              return calls.call(
-                  change.build(), leaders.budget(call.deadline()), Retryable::is, call.context());
-            })
+        .thenCompose(queue -> {
+          CallLaneRequest.Builder change =
+              CallLaneRequest.newBuilder().setLane(queue.lane(request.getPartition()));
+          change
+              .getChangeJobBuilder()
+              .setRequest(
+                  request.toBuilder()
+                      .setReason(JobNotes.cut(request.getReason(), JobNotes.ERROR_CHARS_MAX)))
+              .setPrincipal(call.caller().principal());
+          return calls.call(
+              change.build(), leaders.budget(call.deadline()), Retryable::is, call.context());
+        })
         .thenApply(changed -> ChangeJobResponse.newBuilder().setJob(changed.getJobs(0)).build());
   }
 

@@ -141,12 +141,10 @@ final class LaneCalls {
 
   private static List<Decision<CallLaneResponse>> decisionsOf(ReportLanesResponse answer) {
     return answer.getLanesList().stream()
-        .map(
-            lane ->
-                lane.getReport().hasFailure()
-                    ? Decision.<CallLaneResponse>refuse(
-                        Failures.errorOf(lane.getReport().getFailure()))
-                    : Decision.accept(lane))
+        .map(lane ->
+            lane.getReport().hasFailure()
+                ? Decision.<CallLaneResponse>refuse(Failures.errorOf(lane.getReport().getFailure()))
+                : Decision.accept(lane))
         .toList();
   }
 }

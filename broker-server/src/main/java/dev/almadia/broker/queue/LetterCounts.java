@@ -157,15 +157,13 @@ final class LetterCounts {
       cost = 0;
       return store
           .open(group.getGroup(), group.getConfig().getDeadLetterTopic())
-          .thenCompose(
-              log ->
-                  store
-                      .cursors(log)
-                      .thenCompose(
-                          cursors -> {
-                            dropOutdated(group, log, cursors);
-                            return readOn(log, cursors, new LetterWalk(log, "", false));
-                          }));
+          .thenCompose(log ->
+              store
+                  .cursors(log)
+                  .thenCompose(cursors -> {
+                    dropOutdated(group, log, cursors);
+                    return readOn(log, cursors, new LetterWalk(log, "", false));
+                  }));
     }
 
     private void dropOutdated(
@@ -178,18 +176,15 @@ final class LetterCounts {
       topics = names;
       topicId = log.topic().topicId();
       blocksWeight = 0;
-      blocks.forEach(
-          (partition, known) -> {
-            RedriveCursor cursor = cursors.get(partition);
-            known
-                .values()
-                .removeIf(
-                    block ->
-                        cursor.isDone(block.from)
-                            || block.to
-                                > Math.min(cursor.nextDone(block.from), log.end(partition)));
-            known.values().forEach(block -> blocksWeight += block.weight());
-          });
+      blocks.forEach((partition, known) -> {
+        RedriveCursor cursor = cursors.get(partition);
+        known
+            .values()
+            .removeIf(block ->
+                cursor.isDone(block.from)
+                    || block.to > Math.min(cursor.nextDone(block.from), log.end(partition)));
+        known.values().forEach(block -> blocksWeight += block.weight());
+      });
     }
 
     /** Reads the offsets that are not done and that no block covers. */
@@ -212,12 +207,11 @@ final class LetterCounts {
                 ahead == null ? walk.end() : ahead.getKey());
         return store
             .read(log, walk.partition(), walk.offset(), to, 0)
-            .thenCompose(
-                stretch -> {
-                  add(known, stretch);
-                  walk.moveTo(stretch.to());
-                  return readOn(log, cursors, walk);
-                });
+            .thenCompose(stretch -> {
+              add(known, stretch);
+              walk.moveTo(stretch.to());
+              return readOn(log, cursors, walk);
+            });
       }
       Map<String, Long> sum = new HashMap<>();
       blocks.values().stream()

@@ -83,17 +83,16 @@ final class LetterHandler {
       String group, CallContext call, MethodDescriptor<?, ?> method) {
     return lookup
         .find(group, call)
-        .thenApply(
-            image -> {
-              String topic =
-                  Objects.requireNonNull(image.queueGroups().get(group))
-                      .getConfig()
-                      .getDeadLetterTopic();
-              if (!topic.isEmpty()) {
-                requireRead(topic, call, method);
-              }
-              return topic;
-            });
+        .thenApply(image -> {
+          String topic =
+              Objects.requireNonNull(image.queueGroups().get(group))
+                  .getConfig()
+                  .getDeadLetterTopic();
+          if (!topic.isEmpty()) {
+            requireRead(topic, call, method);
+          }
+          return topic;
+        });
   }
 
   CompletableFuture<ListDeadLettersResponse> list(
@@ -101,21 +100,18 @@ final class LetterHandler {
     PageBytes.checkSize(request.getPageSize());
     var method = QueueServiceGrpc.getListDeadLettersMethod();
     return topicOf(request.getGroup(), call, method)
-        .thenCompose(
-            topic ->
-                topic.isEmpty()
-                    ? CompletableFuture.completedFuture(
-                        ListDeadLettersResponse.getDefaultInstance())
-                    : parts
-                        .store
-                        .open(request.getGroup(), topic)
-                        .thenCompose(log -> list(log, request))
-                        // The right may have gone during the reads.
-                        .thenApply(
-                            page -> {
-                              requireRead(topic, call, method);
-                              return page;
-                            }));
+        .thenCompose(topic ->
+            topic.isEmpty()
+                ? CompletableFuture.completedFuture(ListDeadLettersResponse.getDefaultInstance())
+                : parts
+                    .store
+                    .open(request.getGroup(), topic)
+                    .thenCompose(log -> list(log, request))
+                    // The right may have gone during the reads.
+                    .thenApply(page -> {
+                      requireRead(topic, call, method);
+                      return page;
+                    }));
   }
 
   private CompletableFuture<ListDeadLettersResponse> list(
@@ -151,22 +147,21 @@ final class LetterHandler {
       return parts
           .store
           .read(log, walk.partition(), walk.offset(), walk.end(), Math.max(PAGE_DEFAULT, wanted))
-          .thenCompose(
-              stretch -> {
-                for (DeadLetter letter : stretch.letters()) {
-                  if (cursor.isDone(letter.getId().getOffset())) {
-                    continue;
-                  }
-                  if (page.getDeadLettersCount() == size || bytes >= PAGE_BYTES) {
-                    walk.moveTo(letter.getId().getOffset());
-                    return finish();
-                  }
-                  page.addDeadLetters(letter);
-                  bytes += letter.getSerializedSize();
-                }
-                walk.moveTo(stretch.to());
-                return fill();
-              });
+          .thenCompose(stretch -> {
+            for (DeadLetter letter : stretch.letters()) {
+              if (cursor.isDone(letter.getId().getOffset())) {
+                continue;
+              }
+              if (page.getDeadLettersCount() == size || bytes >= PAGE_BYTES) {
+                walk.moveTo(letter.getId().getOffset());
+                return finish();
+              }
+              page.addDeadLetters(letter);
+              bytes += letter.getSerializedSize();
+            }
+            walk.moveTo(stretch.to());
+            return fill();
+          });
     }
 
     private CompletableFuture<ListDeadLettersResponse> finish() {
@@ -181,29 +176,28 @@ final class LetterHandler {
     return Async.ifAccepted(
             check(request),
             ok -> topicOf(group, call, QueueServiceGrpc.getRedriveDeadLettersMethod()))
-        .thenCompose(
-            topic -> {
-              if (topic.isEmpty()) {
-                return Async.refused(
-                    Errors.invalid(
-                        "group",
-                        group,
-                        "has no dead-letter topic; 'almadia queues alter --dead-letter' sets one"));
-              }
-              int owner = call.hop() == Hop.FORWARDED ? broker.brokerId() : owner();
-              if (owner != broker.brokerId()) {
-                return leaders
-                    .forwarder()
-                    .unary(
-                        Forwarder.Destination.of(owner).onBehalfOf(call.caller()),
-                        QueueServiceGrpc.getRedriveDeadLettersMethod(),
-                        request,
-                        Forwarder.Effect.WRITE,
-                        call.deadline());
-              }
-              // The ends are from before the wait, or a double click would take second deaths.
-              return parts.store.open(group, topic).thenCompose(log -> enqueue(log, request, call));
-            });
+        .thenCompose(topic -> {
+          if (topic.isEmpty()) {
+            return Async.refused(
+                Errors.invalid(
+                    "group",
+                    group,
+                    "has no dead-letter topic; 'almadia queues alter --dead-letter' sets one"));
+          }
+          int owner = call.hop() == Hop.FORWARDED ? broker.brokerId() : owner();
+          if (owner != broker.brokerId()) {
+            return leaders
+                .forwarder()
+                .unary(
+                    Forwarder.Destination.of(owner).onBehalfOf(call.caller()),
+                    QueueServiceGrpc.getRedriveDeadLettersMethod(),
+                    request,
+                    Forwarder.Effect.WRITE,
+                    call.deadline());
+          }
+          // The ends are from before the wait, or a double click would take second deaths.
+          return parts.store.open(group, topic).thenCompose(log -> enqueue(log, request, call));
+        });
   }
 
   private CompletableFuture<RedriveDeadLettersResponse> redrive(

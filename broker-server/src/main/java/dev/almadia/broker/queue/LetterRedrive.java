@@ -74,12 +74,11 @@ final class LetterRedrive {
       LetterWalk walk = new LetterWalk(log, request.getPageToken(), true);
       String start = walk.token();
       return redriveAll(walk, READS_MAX)
-          .thenApply(
-              done ->
-                  answer
-                      .setNextPageToken(walk.token())
-                      .setRetryPageToken(lacksRoom ? start : "")
-                      .build());
+          .thenApply(done ->
+              answer
+                  .setNextPageToken(walk.token())
+                  .setRetryPageToken(lacksRoom ? start : "")
+                  .build());
     }
     TreeMap<Integer, TreeSet<Long>> selected = new TreeMap<>();
     for (DeadLetterId id : request.getIdsList()) {
@@ -107,11 +106,10 @@ final class LetterRedrive {
     return parts
         .store()
         .read(log, walk.partition(), walk.offset(), walk.end(), RedriveCursor.WINDOW - handled)
-        .thenCompose(
-            stretch -> {
-              walk.moveTo(stretch.to());
-              return new Window(walk.partition(), stretch.from(), stretch).redrive(any -> true);
-            })
+        .thenCompose(stretch -> {
+          walk.moveTo(stretch.to());
+          return new Window(walk.partition(), stretch.from(), stretch).redrive(any -> true);
+        })
         .thenCompose(done -> redriveAll(walk, readsLeft - 1));
   }
 
@@ -138,15 +136,14 @@ final class LetterRedrive {
         .thenCombine(
             withoutLettersSince(partition, from),
             (stretch, start) -> new Window(partition, start, stretch))
-        .thenCompose(
-            window -> {
-              Set<Long> these = new TreeSet<>(offsets.headSet(window.to));
-              offsets.removeAll(these);
-              these.stream()
-                  .filter(offset -> !window.open.containsKey(offset))
-                  .forEach(offset -> leaveUnknown(partition, offset));
-              return window.redrive(these::contains);
-            })
+        .thenCompose(window -> {
+          Set<Long> these = new TreeSet<>(offsets.headSet(window.to));
+          offsets.removeAll(these);
+          these.stream()
+              .filter(offset -> !window.open.containsKey(offset))
+              .forEach(offset -> leaveUnknown(partition, offset));
+          return window.redrive(these::contains);
+        })
         .thenCompose(done -> redriveSelected(partition, offsets));
   }
 
@@ -283,13 +280,12 @@ final class LetterRedrive {
       }
       List<List<DeadLetter>> lanes = List.copyOf(bySource.values());
       return Async.all(lanes.stream().map(this::reopenInLane).toList())
-          .thenApply(
-              results -> {
-                for (int i = 0; i < lanes.size(); i++) {
-                  settle(lanes.get(i), results.get(i));
-                }
-                return Ok.OK;
-              });
+          .thenApply(results -> {
+            for (int i = 0; i < lanes.size(); i++) {
+              settle(lanes.get(i), results.get(i));
+            }
+            return Ok.OK;
+          });
     }
 
     private CompletableFuture<Decision<RedriveResponse>> reopenInLane(List<DeadLetter> letters) {

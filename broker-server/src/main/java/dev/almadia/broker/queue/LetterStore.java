@@ -103,14 +103,13 @@ final class LetterStore {
   CompletableFuture<Log> open(String group, String name) {
     return broker
         .imageWith(image -> image.topic(name) != null, null)
-        .thenCompose(
-            image -> {
-              TopicImage topic = image.topic(name);
-              return topic == null
-                  ? Async.refused(TopicErrors.notFound(name))
-                  : bounds(topic, topic.partitions())
-                      .thenApply(bounds -> new Log(group, topic, bounds));
-            });
+        .thenCompose(image -> {
+          TopicImage topic = image.topic(name);
+          return topic == null
+              ? Async.refused(TopicErrors.notFound(name))
+              : bounds(topic, topic.partitions())
+                  .thenApply(bounds -> new Log(group, topic, bounds));
+        });
   }
 
   private CompletableFuture<List<FoundPlace>> bounds(TopicImage topic, List<PartitionImage> some) {
@@ -121,11 +120,10 @@ final class LetterStore {
             .toList();
     return positions
         .find(queries, Context.ROOT, LOOKUP_MS)
-        .thenApply(
-            all -> {
-              all.forEach(found -> check(found.hasFailure(), found.getFailure()));
-              return all;
-            });
+        .thenApply(all -> {
+          all.forEach(found -> check(found.hasFailure(), found.getFailure()));
+          return all;
+        });
   }
 
   private static void check(boolean hasFailed, Failure failure) {
@@ -142,23 +140,21 @@ final class LetterStore {
         isEmpty
             ? CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance())
             : groups.read(RedriveCursor.readerOf(log.group), null);
-    return read.thenApply(
-        found -> {
-          Map<Integer, PartitionRecord> stored = new HashMap<>();
-          found.getGroupsList().stream()
-              .flatMap(group -> group.getPartitionsList().stream())
-              .filter(one -> one.getSource().getTopicId() == log.topic.topicId())
-              .forEach(one -> stored.put(one.getSource().getPartition(), one));
-          List<RedriveCursor> cursors = new ArrayList<>();
-          for (int partition = 0; partition < log.partitions(); partition++) {
-            PartitionRecord one =
-                stored.getOrDefault(partition, PartitionRecord.getDefaultInstance());
-            RedriveCursor cursor = new RedriveCursor(one.getCommittedOffset(), one.getNote());
-            cursor.advanceTo(log.start(partition));
-            cursors.add(cursor);
-          }
-          return cursors;
-        });
+    return read.thenApply(found -> {
+      Map<Integer, PartitionRecord> stored = new HashMap<>();
+      found.getGroupsList().stream()
+          .flatMap(group -> group.getPartitionsList().stream())
+          .filter(one -> one.getSource().getTopicId() == log.topic.topicId())
+          .forEach(one -> stored.put(one.getSource().getPartition(), one));
+      List<RedriveCursor> cursors = new ArrayList<>();
+      for (int partition = 0; partition < log.partitions(); partition++) {
+        PartitionRecord one = stored.getOrDefault(partition, PartitionRecord.getDefaultInstance());
+        RedriveCursor cursor = new RedriveCursor(one.getCommittedOffset(), one.getNote());
+        cursor.advanceTo(log.start(partition));
+        cursors.add(cursor);
+      }
+      return cursors;
+    });
   }
 
   CompletableFuture<Ok> commit(Log log, int partition, RedriveCursor cursor, String principal) {
@@ -180,15 +176,14 @@ final class LetterStore {
   private CompletableFuture<Ok> commit(GroupCommand command, int tries) {
     // This thread may be in the context of a call that has lost its right since it reopened jobs.
     return Async.decided(CallRights.within(Context.ROOT, () -> groups.change(command, null)))
-        .thenCompose(
-            told -> {
-              if (told.isRefused()) {
-                return tries > 1 ? commit(command, tries - 1) : Async.refused(told.error());
-              }
-              check(told.value().hasFailure(), told.value().getFailure());
-              told.value().getOffsetsList().forEach(o -> check(o.hasFailure(), o.getFailure()));
-              return CompletableFuture.completedFuture(Ok.OK);
-            });
+        .thenCompose(told -> {
+          if (told.isRefused()) {
+            return tries > 1 ? commit(command, tries - 1) : Async.refused(told.error());
+          }
+          check(told.value().hasFailure(), told.value().getFailure());
+          told.value().getOffsetsList().forEach(o -> check(o.hasFailure(), o.getFailure()));
+          return CompletableFuture.completedFuture(Ok.OK);
+        });
   }
 
   /** Reads at least one offset, and at most about a megabyte. */
@@ -208,21 +203,19 @@ final class LetterStore {
                 .setValue(ByteString.copyFromUtf8(log.group)));
     return fetches
         .fetch(request.build(), CALL.about(log.topic.topicId()))
-        .thenCompose(
-            fetched ->
-                broker
-                    .readPool()
-                    .supply(() -> parse(log, request, fetched.response()))
-                    .whenComplete(Cleanup.of((parsed, thrown) -> fetched.buffers().release())))
-        .exceptionallyCompose(
-            thrown -> {
-              // Retention has moved since the log was opened, or letters were given up.
-              DataLoss loss = DataLosses.of(Async.errorOf(thrown), partition, to);
-              return loss == null
-                  ? CompletableFuture.failedFuture(thrown)
-                  : CompletableFuture.completedFuture(
-                      new Stretch(from, loss.getNextOffset(), List.of(), 0));
-            });
+        .thenCompose(fetched ->
+            broker
+                .readPool()
+                .supply(() -> parse(log, request, fetched.response()))
+                .whenComplete(Cleanup.of((parsed, thrown) -> fetched.buffers().release())))
+        .exceptionallyCompose(thrown -> {
+          // Retention has moved since the log was opened, or letters were given up.
+          DataLoss loss = DataLosses.of(Async.errorOf(thrown), partition, to);
+          return loss == null
+              ? CompletableFuture.failedFuture(thrown)
+              : CompletableFuture.completedFuture(
+                  new Stretch(from, loss.getNextOffset(), List.of(), 0));
+        });
   }
 
   private static Stretch parse(Log log, FetchRequest.Builder asked, OpaqueFetchResponse response) {

@@ -108,11 +108,10 @@ final class LocalLanes {
   private CompletableFuture<Decision.Ok> claim(QueueLane lane) {
     CompletableFuture<Decision.Ok> ok = CompletableFuture.completedFuture(Decision.Ok.OK);
     return unclaimed(lane)
-        .map(
-            queue ->
-                Async.decided(admin.claim(queue))
-                    .thenCompose(
-                        ended -> unclaimed(lane).isEmpty() ? ok : Async.refused(lane.noLeader())))
+        .map(queue ->
+            Async.decided(admin.claim(queue))
+                .thenCompose(
+                    ended -> unclaimed(lane).isEmpty() ? ok : Async.refused(lane.noLeader())))
         .orElse(ok);
   }
 
@@ -123,11 +122,10 @@ final class LocalLanes {
       return receive(lane, request);
     }
     return lane.inStep(StepDraft::report)
-        .thenCompose(
-            current ->
-                lane.peek(QueueLeader::available).orElse(0) > 0
-                    ? claim(lane).thenCompose(ok -> receive(lane, request))
-                    : CompletableFuture.completedFuture(ReceiveResponse.getDefaultInstance()));
+        .thenCompose(current ->
+            lane.peek(QueueLeader::available).orElse(0) > 0
+                ? claim(lane).thenCompose(ok -> receive(lane, request))
+                : CompletableFuture.completedFuture(ReceiveResponse.getDefaultInstance()));
   }
 
   private static CompletableFuture<ReceiveResponse> receive(
@@ -137,11 +135,10 @@ final class LocalLanes {
       lane.activity.heard(List.of(""));
     }
     return lane.receive(request)
-        .thenApply(
-            leased -> {
-              lane.activity.delivered(leased);
-              return leased;
-            });
+        .thenApply(leased -> {
+          lane.activity.delivered(leased);
+          return leased;
+        });
   }
 
   /** Needs no step, so it leaves a partition asleep. Only a new lane waits for its first one. */
@@ -151,12 +148,10 @@ final class LocalLanes {
         () -> lane.peek((queue, facts) -> new JobListing(queue, facts).page(call));
     return page.get()
         .map(CompletableFuture::completedFuture)
-        .orElseGet(
-            () ->
-                lane.inStep(StepDraft::report)
-                    .thenApply(
-                        begun ->
-                            page.get().orElseThrow(() -> new BrokerException(lane.noLeader()))));
+        .orElseGet(() ->
+            lane.inStep(StepDraft::report)
+                .thenApply(
+                    begun -> page.get().orElseThrow(() -> new BrokerException(lane.noLeader()))));
   }
 
   private static CompletableFuture<SettleResponse> settle(
@@ -170,21 +165,20 @@ final class LocalLanes {
         request.getTransaction().isEmpty()
             ? null
             : Handles.decode(request.getTransaction()).value();
-    return lane.inStep(
-        step -> {
-          SettleResponse.Builder answer = SettleResponse.newBuilder();
-          for (int i = 0; isAllOrNone && i < tokens.size(); i++) {
-            SettleResult result =
-                step.withoutEffect(tokens.get(i), request.getSettlements(i), transaction);
-            if (result != null && result.hasFailure()) {
-              return answer.addAllResults(Collections.nCopies(tokens.size(), result)).build();
-            }
-          }
-          for (int i = 0; i < tokens.size(); i++) {
-            answer.addResults(step.settle(tokens.get(i), request.getSettlements(i), transaction));
-          }
-          return answer.build();
-        });
+    return lane.inStep(step -> {
+      SettleResponse.Builder answer = SettleResponse.newBuilder();
+      for (int i = 0; isAllOrNone && i < tokens.size(); i++) {
+        SettleResult result =
+            step.withoutEffect(tokens.get(i), request.getSettlements(i), transaction);
+        if (result != null && result.hasFailure()) {
+          return answer.addAllResults(Collections.nCopies(tokens.size(), result)).build();
+        }
+      }
+      for (int i = 0; i < tokens.size(); i++) {
+        answer.addResults(step.settle(tokens.get(i), request.getSettlements(i), transaction));
+      }
+      return answer.build();
+    });
   }
 
   private CompletableFuture<RedriveResponse> redrive(QueueLane lane, List<Long> offsets) {
@@ -192,32 +186,28 @@ final class LocalLanes {
     Map<Long, Optional<Integer>> keys = new HashMap<>();
     return lane.partition
         .confirmLeader()
-        .thenCompose(
-            view ->
-                lane.partition.read(
-                    broker.readPool(),
-                    () -> {
-                      LongFunction<Optional<LeasedRecord>> finder = lane.reader.finder(view);
-                      new TreeSet<>(offsets)
-                          .forEach(
-                              offset ->
-                                  keys.computeIfAbsent(
-                                      offset, same -> finder.apply(same).map(Leasing::keyOf)));
-                      return keys;
-                    }))
-        .thenCompose(
-            read ->
-                lane.inStep(
-                    step -> {
-                      RedriveResponse.Builder answer = RedriveResponse.newBuilder();
-                      for (long offset : offsets) {
-                        answer.addOutcomes(
-                            read.getOrDefault(offset, Optional.empty())
-                                .map(key -> step.redrive(offset, key))
-                                .orElse(RedriveOutcome.REDRIVE_OUTCOME_GONE));
-                      }
-                      return answer.build();
-                    }));
+        .thenCompose(view ->
+            lane.partition.read(
+                broker.readPool(),
+                () -> {
+                  LongFunction<Optional<LeasedRecord>> finder = lane.reader.finder(view);
+                  new TreeSet<>(offsets)
+                      .forEach(offset ->
+                          keys.computeIfAbsent(
+                              offset, same -> finder.apply(same).map(Leasing::keyOf)));
+                  return keys;
+                }))
+        .thenCompose(read ->
+            lane.inStep(step -> {
+              RedriveResponse.Builder answer = RedriveResponse.newBuilder();
+              for (long offset : offsets) {
+                answer.addOutcomes(
+                    read.getOrDefault(offset, Optional.empty())
+                        .map(key -> step.redrive(offset, key))
+                        .orElse(RedriveOutcome.REDRIVE_OUTCOME_GONE));
+              }
+              return answer.build();
+            }));
   }
 
   CompletableFuture<ReportLanesResponse> report(ReportLanesRequest request) {
@@ -231,13 +221,12 @@ final class LocalLanes {
                       request.getWithStats()
                           ? measure(lane, pool)
                           : CompletableFuture.completedFuture(glance(lane)))
-              .exceptionally(
-                  thrown ->
-                      CallLaneResponse.newBuilder()
-                          .setReport(
-                              QueuePartition.newBuilder()
-                                  .setFailure(Failures.of(Async.errorOf(thrown))))
-                          .build()));
+              .exceptionally(thrown ->
+                  CallLaneResponse.newBuilder()
+                      .setReport(
+                          QueuePartition.newBuilder()
+                              .setFailure(Failures.of(Async.errorOf(thrown))))
+                      .build()));
     }
     return Async.all(reports).thenApply(LocalLanes::fitted);
   }

@@ -83,17 +83,16 @@ final class QueueAdmin {
   CompletableFuture<CreateQueueGroupResponse> create(
       CreateQueueGroupRequest request, CallContext call) {
     return newQueues(request.getGroup(), request.getTopicsList(), request.getStart(), call)
-        .thenCompose(
-            queues ->
-                change(
-                    QueueServiceGrpc.getCreateQueueGroupMethod(),
-                    request,
-                    call,
-                    image -> put(created(image, request, queues, call)),
-                    (image, command, index) ->
-                        CreateQueueGroupResponse.newBuilder()
-                            .setGroup(described(command, index, call))
-                            .build()));
+        .thenCompose(queues ->
+            change(
+                QueueServiceGrpc.getCreateQueueGroupMethod(),
+                request,
+                call,
+                image -> put(created(image, request, queues, call)),
+                (image, command, index) ->
+                    CreateQueueGroupResponse.newBuilder()
+                        .setGroup(described(command, index, call))
+                        .build()));
   }
 
   private StoredQueueGroup.Builder created(
@@ -117,17 +116,16 @@ final class QueueAdmin {
   CompletableFuture<UpdateQueueGroupResponse> update(
       UpdateQueueGroupRequest request, CallContext call) {
     return newQueues(request.getGroup(), request.getAddTopicsList(), request.getStart(), call)
-        .thenCompose(
-            added ->
-                change(
-                    QueueServiceGrpc.getUpdateQueueGroupMethod(),
-                    request,
-                    call,
-                    image -> put(updated(image, request, added, call)),
-                    (image, command, index) ->
-                        UpdateQueueGroupResponse.newBuilder()
-                            .setGroup(described(command, index, call))
-                            .build()));
+        .thenCompose(added ->
+            change(
+                QueueServiceGrpc.getUpdateQueueGroupMethod(),
+                request,
+                call,
+                image -> put(updated(image, request, added, call)),
+                (image, command, index) ->
+                    UpdateQueueGroupResponse.newBuilder()
+                        .setGroup(described(command, index, call))
+                        .build()));
   }
 
   private StoredQueueGroup.Builder updated(
@@ -222,22 +220,20 @@ final class QueueAdmin {
                 : Position.newBuilder().setOffset(request.getOffsetsOrThrow(partition)).build();
     return lookup
         .find(request.getGroup(), request.getTopic(), named, call)
-        .thenCompose(
-            queue ->
-                resolve(queue.topic(), named, position, call)
-                    .thenCompose(
-                        offsets -> {
-                          ResetQueueResponse answer =
-                              ResetQueueResponse.newBuilder().putAllOffsets(offsets).build();
-                          return request.getValidateOnly()
-                              ? CompletableFuture.completedFuture(answer)
-                              : change(
-                                  QueueServiceGrpc.getResetQueueMethod(),
-                                  request,
-                                  call,
-                                  image -> put(restarted(image, queue, offsets)),
-                                  (image, command, index) -> answer);
-                        }));
+        .thenCompose(queue ->
+            resolve(queue.topic(), named, position, call)
+                .thenCompose(offsets -> {
+                  ResetQueueResponse answer =
+                      ResetQueueResponse.newBuilder().putAllOffsets(offsets).build();
+                  return request.getValidateOnly()
+                      ? CompletableFuture.completedFuture(answer)
+                      : change(
+                          QueueServiceGrpc.getResetQueueMethod(),
+                          request,
+                          call,
+                          image -> put(restarted(image, queue, offsets)),
+                          (image, command, index) -> answer);
+                }));
   }
 
   private StoredQueueGroup.Builder restarted(
@@ -299,13 +295,12 @@ final class QueueAdmin {
       // Members that join at once race to create the group.
       return create(request, call)
           .thenApply(CreateQueueGroupResponse::getGroup)
-          .exceptionallyCompose(
-              thrown ->
-                  Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_QUEUE_EXISTS
-                      ? lookup
-                          .find(request.getGroup(), call)
-                          .thenCompose(image -> subscribe(request, member))
-                      : CompletableFuture.failedFuture(thrown));
+          .exceptionallyCompose(thrown ->
+              Async.errorOf(thrown).reason() == ErrorReason.ERROR_REASON_QUEUE_EXISTS
+                  ? lookup
+                      .find(request.getGroup(), call)
+                      .thenCompose(image -> subscribe(request, member))
+                  : CompletableFuture.failedFuture(thrown));
     }
     List<String> missing =
         request.getTopicsList().stream()
@@ -331,11 +326,10 @@ final class QueueAdmin {
             Async.all(
                 new TreeSet<>(topics)
                     .stream()
-                        .map(
-                            name ->
-                                positions
-                                    .topic(name)
-                                    .thenCompose(topic -> newQueue(topic.value(), start, call)))
+                        .map(name ->
+                            positions
+                                .topic(name)
+                                .thenCompose(topic -> newQueue(topic.value(), start, call)))
                         .toList()));
   }
 
@@ -345,13 +339,12 @@ final class QueueAdmin {
       return Async.refused(TopicErrors.awaitsOffsets(topic.name()));
     }
     return resolve(topic, List.of(), partition -> start, call)
-        .thenApply(
-            offsets -> {
-              StoredQueue.Builder queue =
-                  StoredQueue.newBuilder().setTopic(topic.name()).setTopicId(topic.topicId());
-              offsets.values().forEach(offset -> queue.addStartsBuilder().setOffset(offset));
-              return queue.build();
-            });
+        .thenApply(offsets -> {
+          StoredQueue.Builder queue =
+              StoredQueue.newBuilder().setTopic(topic.name()).setTopicId(topic.topicId());
+          offsets.values().forEach(offset -> queue.addStartsBuilder().setOffset(offset));
+          return queue.build();
+        });
   }
 
   /** The start offsets by partition, in order. No partitions means all. */
@@ -372,28 +365,27 @@ final class QueueAdmin {
     Context own = Context.ROOT.withValue(CallRights.KEY, CallRights.KEY.get(call.context()));
     return positions
         .find(queries, own, LOOKUP_MS)
-        .thenApply(
-            all -> {
-              Map<Integer, Long> offsets = new TreeMap<>();
-              for (int i = 0; i < all.size(); i++) {
-                FoundPlace found = all.get(i);
-                long end = PositionLookup.logEndOf(found);
-                if (found.hasFailure()) {
-                  throw new BrokerException(Failures.errorOf(found.getFailure()));
-                }
-                if (found.getOffset() < found.getLogStartOffset() || found.getOffset() > end) {
-                  throw new BrokerException(
-                      Errors.offsetOutOfRange(
-                          topic.name(),
-                          partitions.get(i),
-                          found.getOffset(),
-                          found.getLogStartOffset(),
-                          end));
-                }
-                offsets.put(partitions.get(i), found.getOffset());
-              }
-              return offsets;
-            });
+        .thenApply(all -> {
+          Map<Integer, Long> offsets = new TreeMap<>();
+          for (int i = 0; i < all.size(); i++) {
+            FoundPlace found = all.get(i);
+            long end = PositionLookup.logEndOf(found);
+            if (found.hasFailure()) {
+              throw new BrokerException(Failures.errorOf(found.getFailure()));
+            }
+            if (found.getOffset() < found.getLogStartOffset() || found.getOffset() > end) {
+              throw new BrokerException(
+                  Errors.offsetOutOfRange(
+                      topic.name(),
+                      partitions.get(i),
+                      found.getOffset(),
+                      found.getLogStartOffset(),
+                      end));
+            }
+            offsets.put(partitions.get(i), found.getOffset());
+          }
+          return offsets;
+        });
   }
 
   private static MetadataCommand put(StoredQueueGroup.Builder group) {

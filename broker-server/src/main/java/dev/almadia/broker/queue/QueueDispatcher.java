@@ -113,7 +113,7 @@ final class QueueDispatcher {
   CompletableFuture<Integer> await(long ticket, Set<Integer> partitions, ReceiveRequest request) {
     Waiter waiter = new Waiter(partitions, request, new CompletableFuture<>());
     synchronized (this) {
-      QueueImage unused = queue();
+      QueueImage _ = queue();
       usedNanos = broker.nanoTime();
       waiters.put(ticket, waiter);
       announcer.heard(request.getWorker());
@@ -181,12 +181,11 @@ final class QueueDispatcher {
         int partition = nextFor(waiter);
         if (partition != NONE) {
           all.remove();
-          effects.add(
-              () -> {
-                if (!waiter.future.complete(partition)) {
-                  heard(partition, NO_WORK);
-                }
-              });
+          effects.add(() -> {
+            if (!waiter.future.complete(partition)) {
+              heard(partition, NO_WORK);
+            }
+          });
         }
       }
     }

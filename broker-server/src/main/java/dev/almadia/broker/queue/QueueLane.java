@@ -148,9 +148,12 @@ final class QueueLane {
   private final List<Task<?>> tasks = new ArrayList<>();
   private final Deque<Receive> receives = new ArrayDeque<>();
   private final List<Served> served = new ArrayList<>();
+
+  @SuppressWarnings("UndefinedEquals") // A future equals only itself.
   private final Set<CompletableFuture<Ok>> watchers = new LinkedHashSet<>();
 
   /** Watchers that know of waiting isolated jobs. They would spin if these woke them. */
+  @SuppressWarnings("UndefinedEquals") // A future equals only itself.
   private final Set<CompletableFuture<Ok>> watchersPastLast = new LinkedHashSet<>();
 
   /** Null before the first step, and after one whose entry failed. */
@@ -257,14 +260,15 @@ final class QueueLane {
 
   /** Estimates the records that can be leased. A step that is due may free some. */
   CallLaneResponse withEstimate(CallLaneResponse.Builder answer) {
-    return peek((queue, facts) -> {
-          Optional.ofNullable(queue.drainingWorker(facts)).ifPresent(answer::setDrainingWorker);
-          int last = queue.lastDeliveries(facts);
-          return answer
-              .setLastDeliveries(last)
-              .setAvailable(
-                  last + Math.max(queue.availableToBusy(facts), quietMs(facts) <= 0 ? 1 : 0));
-        })
+    return peek(
+            (queue, facts) -> {
+              Optional.ofNullable(queue.drainingWorker(facts)).ifPresent(answer::setDrainingWorker);
+              int last = queue.lastDeliveries(facts);
+              return answer
+                  .setLastDeliveries(last)
+                  .setAvailable(
+                      last + Math.max(queue.availableToBusy(facts), quietMs(facts) <= 0 ? 1 : 0));
+            })
         .orElseGet(() -> answer.setAvailable(1))
         .build();
   }

@@ -109,7 +109,7 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
     synchronized (this) {
       return Decision.accept(
           running
-              .computeIfAbsent(raftGroupId, unused -> new LinkedHashMap<>())
+              .computeIfAbsent(raftGroupId, _ -> new LinkedHashMap<>())
               .computeIfAbsent(
                   name.getGroup(),
                   group -> {
@@ -164,7 +164,7 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
       for (QueueImage queue : QueueImage.of(turnImage, group)) {
         for (PartitionImage partition : queue.topic().partitions()) {
           wanted
-              .computeIfAbsent(partition.raftGroupId(), unused -> new ArrayList<>())
+              .computeIfAbsent(partition.raftGroupId(), _ -> new ArrayList<>())
               .add(new Wanted(queue, partition.partition()));
         }
       }
@@ -242,7 +242,7 @@ final class QueueLanes implements LeaderDuties.Owner<LeaderDuties.Duty>, AutoClo
     public void turn(GroupView view) {
       List<Wanted> queues = wanted.getOrDefault(raftGroupId, List.of());
       for (Wanted one : queues) {
-        var unused = find(one.queue.lane(one.partition));
+        var _ = find(one.queue.lane(one.partition));
       }
       lanesOf(raftGroupId).forEach(QueueLane::turn);
       dropAllBut(queues);

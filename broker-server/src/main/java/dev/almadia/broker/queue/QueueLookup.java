@@ -41,11 +41,10 @@ final class QueueLookup {
   CompletableFuture<MetadataImage> find(String group, CallContext call) {
     Predicate<MetadataImage> hasGroup = image -> image.queueGroups().containsKey(group);
     return Async.ifAccepted(check(group), ok -> broker.imageWith(hasGroup, call.deadline()))
-        .thenCompose(
-            image ->
-                hasGroup.test(image)
-                    ? CompletableFuture.completedFuture(image)
-                    : Async.refused(QueueErrors.notFound(group)));
+        .thenCompose(image ->
+            hasGroup.test(image)
+                ? CompletableFuture.completedFuture(image)
+                : Async.refused(QueueErrors.notFound(group)));
   }
 
   /** Finds a queue whose topic has these partitions. */
@@ -53,16 +52,15 @@ final class QueueLookup {
       String group, String topic, List<Integer> partitions, CallContext call) {
     return Async.ifAccepted(check(group), ok -> topics.find(topic, partitions, call))
         .thenCompose(known -> queue(group, topic, call))
-        .thenApply(
-            queue -> {
-              int count = queue.topic().partitions().size();
-              for (int partition : partitions) {
-                if (partition < 0 || partition >= count) {
-                  throw new BrokerException(Errors.partitionNotFound(topic, partition, count));
-                }
-              }
-              return queue;
-            });
+        .thenApply(queue -> {
+          int count = queue.topic().partitions().size();
+          for (int partition : partitions) {
+            if (partition < 0 || partition >= count) {
+              throw new BrokerException(Errors.partitionNotFound(topic, partition, count));
+            }
+          }
+          return queue;
+        });
   }
 
   BrokerError notFound(String group, String topic) {
@@ -78,12 +76,11 @@ final class QueueLookup {
     }
     return broker
         .imageWith(image -> QueueImage.find(image, group, topic) != null, call.deadline())
-        .thenCompose(
-            image -> {
-              QueueImage queue = QueueImage.find(image, group, topic);
-              return queue == null
-                  ? Async.refused(notFound(group, topic))
-                  : CompletableFuture.completedFuture(queue);
-            });
+        .thenCompose(image -> {
+          QueueImage queue = QueueImage.find(image, group, topic);
+          return queue == null
+              ? Async.refused(notFound(group, topic))
+              : CompletableFuture.completedFuture(queue);
+        });
   }
 }

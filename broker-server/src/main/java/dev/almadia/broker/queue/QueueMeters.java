@@ -59,7 +59,7 @@ final class QueueMeters {
     Map<Name, List<QueueLane>> byName = new LinkedHashMap<>();
     for (QueueLane lane : lanes) {
       lane.peek((queue, facts) -> new Name(lane.group, facts.queue().topic().name()))
-          .ifPresent(name -> byName.computeIfAbsent(name, unused -> new ArrayList<>()).add(lane));
+          .ifPresent(name -> byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(lane));
     }
     for (Name name : List.copyOf(served.keySet())) {
       if (!byName.containsKey(name)) {
@@ -73,32 +73,29 @@ final class QueueMeters {
           SERVED_MAX);
     }
     boolean measures = turns++ % ROUND_TURNS == 0 && round.isDone();
-    byName.forEach(
-        (name, some) -> {
-          Series series =
-              served.size() < SERVED_MAX
-                  ? served.computeIfAbsent(name, this::register)
-                  : served.get(name);
-          if (series != null) {
-            QueueStats before = series.counted;
-            series.counted =
-                some.stream()
-                    .flatMap(
-                        lane ->
-                            lane
-                                .peek(
-                                    (queue, facts) ->
-                                        queue.takeUncounted(lane.partition.queues().applied()))
-                                .stream())
-                    .reduce(before, QueueSums::of);
-            if (measures) {
-              // A failure must not stay in the chain, or no later round would measure.
-              round =
-                  Async.orElse(
-                      round.thenComposeAsync(done -> measure(series, some), broker.timers()), null);
-            }
-          }
-        });
+    byName.forEach((name, some) -> {
+      Series series =
+          served.size() < SERVED_MAX
+              ? served.computeIfAbsent(name, this::register)
+              : served.get(name);
+      if (series != null) {
+        QueueStats before = series.counted;
+        series.counted =
+            some.stream()
+                .flatMap(lane ->
+                    lane
+                        .peek((queue, facts) ->
+                            queue.takeUncounted(lane.partition.queues().applied()))
+                        .stream())
+                .reduce(before, QueueSums::of);
+        if (measures) {
+          // A failure must not stay in the chain, or no later round would measure.
+          round =
+              Async.orElse(
+                  round.thenComposeAsync(done -> measure(series, some), broker.timers()), null);
+        }
+      }
+    });
   }
 
   private CompletableFuture<Void> measure(Series series, List<QueueLane> lanes) {
@@ -106,22 +103,19 @@ final class QueueMeters {
     List<CompletableFuture<CallLaneResponse>> all = new ArrayList<>();
     for (QueueLane lane : lanes) {
       lane.peek(QueueLeader::report)
-          .ifPresent(
-              report ->
-                  all.add(
-                      Async.watched(LocalLanes.completed(broker, lane, report, pool))
-                          .exceptionally(unread -> LocalLanes.withActivity(lane, report))));
+          .ifPresent(report ->
+              all.add(
+                  Async.watched(LocalLanes.completed(broker, lane, report, pool))
+                      .exceptionally(unread -> LocalLanes.withActivity(lane, report))));
     }
     return Async.all(all)
-        .thenAccept(
-            measured -> {
-              series.partitions = measured.stream().map(one -> one.getReport().getStats()).toList();
-              series.figures =
-                  QueueSums.of(measured.stream().map(CallLaneResponse::getFigures).toList())
-                      .toBuilder()
-                      .clearWorkers()
-                      .build();
-            });
+        .thenAccept(measured -> {
+          series.partitions = measured.stream().map(one -> one.getReport().getStats()).toList();
+          series.figures =
+              QueueSums.of(measured.stream().map(CallLaneResponse::getFigures).toList()).toBuilder()
+                  .clearWorkers()
+                  .build();
+        });
   }
 
   private Series register(Name name) {
@@ -157,15 +151,14 @@ final class QueueMeters {
             QueueStats::getDiscarded,
             "lost",
             QueueStats::getLost)
-        .forEach(
-            (how, count) ->
-                add(
-                    series,
-                    Metric.QUEUE_FINISHED,
-                    all -> count.applyAsLong(all.counted),
-                    name.group,
-                    name.topic,
-                    how));
+        .forEach((how, count) ->
+            add(
+                series,
+                Metric.QUEUE_FINISHED,
+                all -> count.applyAsLong(all.counted),
+                name.group,
+                name.topic,
+                how));
     add(
         series,
         Metric.QUEUE_DELIVERIES,
@@ -196,15 +189,14 @@ final class QueueMeters {
 
   private void sum(
       Name name, Series series, Metric metric, Map<String, ToLongFunction<QueueStats>> byLabel) {
-    byLabel.forEach(
-        (label, value) ->
-            add(
-                series,
-                metric,
-                all -> all.partitions.stream().mapToLong(value).sum(),
-                name.group,
-                name.topic,
-                label));
+    byLabel.forEach((label, value) ->
+        add(
+            series,
+            metric,
+            all -> all.partitions.stream().mapToLong(value).sum(),
+            name.group,
+            name.topic,
+            label));
   }
 
   private void add(Series series, Metric metric, ToDoubleFunction<Series> value, String... labels) {

@@ -84,15 +84,14 @@ final class QueueReports {
   CompletableFuture<GetQueueGroupResponse> get(GetQueueGroupRequest request, CallContext call) {
     return lookup
         .find(request.getGroup(), call)
-        .thenCompose(
-            image -> {
-              QueueGroup.Builder group =
-                  describe(
-                      Objects.requireNonNull(image.queueGroups().get(request.getGroup())),
-                      broker.access().visibleTo(call.caller())::seesTopic);
-              return addFigures(image, List.of(group), true, call)
-                  .thenApply(done -> GetQueueGroupResponse.newBuilder().setGroup(group).build());
-            });
+        .thenCompose(image -> {
+          QueueGroup.Builder group =
+              describe(
+                  Objects.requireNonNull(image.queueGroups().get(request.getGroup())),
+                  broker.access().visibleTo(call.caller())::seesTopic);
+          return addFigures(image, List.of(group), true, call)
+              .thenApply(done -> GetQueueGroupResponse.newBuilder().setGroup(group).build());
+        });
   }
 
   CompletableFuture<ListQueueGroupsResponse> list(
@@ -182,29 +181,28 @@ final class QueueReports {
     }
     return calls
         .report(lanes, true, call, BUDGET_MS)
-        .thenAccept(
-            reports -> {
-              addActivity(owners, reports, withPartitions);
-              int texts = 0;
-              for (int i = 0; i < reports.size(); i++) {
-                QueueInfo.Builder info = owners.get(i);
-                Decision<CallLaneResponse> told = reports.get(i);
-                QueuePartition report =
-                    told.isRefused()
-                        ? QueuePartition.newBuilder()
-                            .setPartition(info.getPartitionsCount())
-                            .setFailure(Failures.of(told.error()))
-                            .build()
-                        : told.value().getReport();
-                info.setStats(QueueSums.of(info.getStats(), report.getStats()))
-                    .setUnavailablePartitions(
-                        info.getUnavailablePartitions() + (told.isRefused() ? 1 : 0));
-                if (withPartitions) {
-                  QueuePartition brief = withoutTexts(report);
-                  info.addPartitions(brief.equals(report) || ++texts > TEXTS_MAX ? brief : report);
-                }
-              }
-            });
+        .thenAccept(reports -> {
+          addActivity(owners, reports, withPartitions);
+          int texts = 0;
+          for (int i = 0; i < reports.size(); i++) {
+            QueueInfo.Builder info = owners.get(i);
+            Decision<CallLaneResponse> told = reports.get(i);
+            QueuePartition report =
+                told.isRefused()
+                    ? QueuePartition.newBuilder()
+                        .setPartition(info.getPartitionsCount())
+                        .setFailure(Failures.of(told.error()))
+                        .build()
+                    : told.value().getReport();
+            info.setStats(QueueSums.of(info.getStats(), report.getStats()))
+                .setUnavailablePartitions(
+                    info.getUnavailablePartitions() + (told.isRefused() ? 1 : 0));
+            if (withPartitions) {
+              QueuePartition brief = withoutTexts(report);
+              info.addPartitions(brief.equals(report) || ++texts > TEXTS_MAX ? brief : report);
+            }
+          }
+        });
   }
 
   /** The lanes of one queue follow each other. */

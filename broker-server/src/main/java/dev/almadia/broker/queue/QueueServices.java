@@ -166,16 +166,15 @@ public final class QueueServices implements KafkaQueueCalls {
   public CompletableFuture<Map<LaneName, Long>> oldestOffsets(List<LaneName> names) {
     return calls
         .report(names, false, CallContext.detached(Caller.SYSTEM, Context.ROOT), OFFSETS_MS)
-        .thenApply(
-            reports -> {
-              Map<LaneName, Long> offsets = new HashMap<>();
-              for (int i = 0; i < reports.size(); i++) {
-                if (!reports.get(i).isRefused() && reports.get(i).value().hasOldestOffset()) {
-                  offsets.put(names.get(i), reports.get(i).value().getOldestOffset());
-                }
-              }
-              return offsets;
-            });
+        .thenApply(reports -> {
+          Map<LaneName, Long> offsets = new HashMap<>();
+          for (int i = 0; i < reports.size(); i++) {
+            if (!reports.get(i).isRefused() && reports.get(i).value().hasOldestOffset()) {
+              offsets.put(names.get(i), reports.get(i).value().getOldestOffset());
+            }
+          }
+          return offsets;
+        });
   }
 
   /**
@@ -187,16 +186,15 @@ public final class QueueServices implements KafkaQueueCalls {
             ok ->
                 lookup.find(
                     request.getGroup(), request.getTopic(), List.of(request.getPartition()), call))
-        .thenCompose(
-            queue ->
-                calls.call(
-                    CallLaneRequest.newBuilder()
-                        .setLane(queue.lane(request.getPartition()))
-                        .setRedrive(request)
-                        .build(),
-                    leaders.budget(call.deadline()),
-                    Retryable::is,
-                    call.context()))
+        .thenCompose(queue ->
+            calls.call(
+                CallLaneRequest.newBuilder()
+                    .setLane(queue.lane(request.getPartition()))
+                    .setRedrive(request)
+                    .build(),
+                leaders.budget(call.deadline()),
+                Retryable::is,
+                call.context()))
         .thenApply(CallLaneResponse::getRedriven);
   }
 

@@ -96,13 +96,12 @@ final class ReceiveHandler {
         receive ->
             receive
                 .awaitPartition(receive.limits.toBuilder().clearMaxRecords().build())
-                .thenApply(
-                    partition -> {
-                      Set<Integer> ready = new LinkedHashSet<>(List.of(partition));
-                      ready.addAll(receive.dispatcher.ready(receive.partitions));
-                      ready.remove(QueueDispatcher.NONE);
-                      return List.copyOf(ready);
-                    }));
+                .thenApply(partition -> {
+                  Set<Integer> ready = new LinkedHashSet<>(List.of(partition));
+                  ready.addAll(receive.dispatcher.ready(receive.partitions));
+                  ready.remove(QueueDispatcher.NONE);
+                  return List.copyOf(ready);
+                }));
   }
 
   private <R> CompletableFuture<R> start(

@@ -63,23 +63,16 @@ final class SettleHandler {
     return Async.ifAccepted(
             QueueChecks.check(request).then(ok -> checkLevel(request, leaders.broker().image())),
             ok -> lookup.find(request.getGroup(), request.getTopic(), List.of(), call))
-        .thenCompose(
-            queue -> {
-              if (request.getTransaction().isEmpty()) {
-                return split(queue, request, null, call.context(), false);
-              }
-              TransactionHandle handle = Handles.decode(request.getTransaction()).value();
-              return decisions
-                  .checkHandle(handle, call)
-                  .thenCompose(
-                      ok ->
-                          split(
-                              queue,
-                              request,
-                              TransactionId.of(handle.getId()),
-                              call.context(),
-                              false));
-            });
+        .thenCompose(queue -> {
+          if (request.getTransaction().isEmpty()) {
+            return split(queue, request, null, call.context(), false);
+          }
+          TransactionHandle handle = Handles.decode(request.getTransaction()).value();
+          return decisions
+              .checkHandle(handle, call)
+              .thenCompose(ok ->
+                  split(queue, request, TransactionId.of(handle.getId()), call.context(), false));
+        });
   }
 
   /** Refuses as 0.3.0 does, so that a worker needs one fallback for both. */
@@ -129,30 +122,28 @@ final class SettleHandler {
       if (partition.isRefused()) {
         results[i] = StepDraft.refused(partition.error());
       } else {
-        byPartition.computeIfAbsent(partition.value(), unused -> new ArrayList<>()).add(i);
+        byPartition.computeIfAbsent(partition.value(), _ -> new ArrayList<>()).add(i);
       }
     }
     List<CompletableFuture<Void>> parts = new ArrayList<>();
-    byPartition.forEach(
-        (raftGroupId, positions) -> {
-          CallLaneRequest.Builder part =
-              CallLaneRequest.newBuilder()
-                  .setLane(queue.lane(0).toBuilder().setRaftGroupId(raftGroupId))
-                  .setAllOrNone(isAllOrNone);
-          part.getSettleBuilder()
-              .setTopic(queue.topic().name())
-              .setTransaction(request.getTransaction());
-          positions.forEach(
-              i -> part.getSettleBuilder().addSettlements(shortened(request.getSettlements(i))));
-          parts.add(
-              send(part.build(), client)
-                  .thenAccept(
-                      some -> {
-                        for (int i = 0; i < positions.size(); i++) {
-                          results[positions.get(i)] = some.get(i);
-                        }
-                      }));
-        });
+    byPartition.forEach((raftGroupId, positions) -> {
+      CallLaneRequest.Builder part =
+          CallLaneRequest.newBuilder()
+              .setLane(queue.lane(0).toBuilder().setRaftGroupId(raftGroupId))
+              .setAllOrNone(isAllOrNone);
+      part.getSettleBuilder()
+          .setTopic(queue.topic().name())
+          .setTransaction(request.getTransaction());
+      positions.forEach(
+          i -> part.getSettleBuilder().addSettlements(shortened(request.getSettlements(i))));
+      parts.add(
+          send(part.build(), client)
+              .thenAccept(some -> {
+                for (int i = 0; i < positions.size(); i++) {
+                  results[positions.get(i)] = some.get(i);
+                }
+              }));
+    });
     return Async.all(parts)
         .thenApply(
             all -> SettleResponse.newBuilder().addAllResults(Arrays.asList(results)).build());
@@ -200,16 +191,14 @@ final class SettleHandler {
     return calls
         .call(part, leaders.budget(client.getDeadline()), isRetryable, client)
         .thenApply(answer -> answer.getSettled().getResultsList())
-        .exceptionally(
-            thrown -> {
-              BrokerError error = Async.errorOf(thrown);
-              isInDoubt.compareAndSet(false, !Failures.isNotApplied(error));
-              return Collections.nCopies(
-                  part.getSettle().getSettlementsCount(), StepDraft.refused(error));
-            })
-        .thenApply(
-            results ->
-                isInDoubt.get() ? results.stream().map(SettleHandler::inDoubt).toList() : results);
+        .exceptionally(thrown -> {
+          BrokerError error = Async.errorOf(thrown);
+          isInDoubt.compareAndSet(false, !Failures.isNotApplied(error));
+          return Collections.nCopies(
+              part.getSettle().getSettlementsCount(), StepDraft.refused(error));
+        })
+        .thenApply(results ->
+            isInDoubt.get() ? results.stream().map(SettleHandler::inDoubt).toList() : results);
   }
 
   private static SettleResult inDoubt(SettleResult result) {

@@ -42,7 +42,7 @@ public final class Async {
    */
   public static void schedule(BrokerContext broker, Runnable step, long pauseMs) {
     try {
-      Future<?> unused =
+      Future<?> _ =
           broker
               .timers()
               .schedule(() -> Defects.runTask(STEP, step), pauseMs, TimeUnit.MILLISECONDS);
@@ -112,11 +112,10 @@ public final class Async {
    * defect is reported.
    */
   public static <T> CompletableFuture<T> orElse(CompletableFuture<T> future, @Nullable T fallback) {
-    return future.exceptionally(
-        thrown -> {
-          Defects.current().report(STEP, thrown);
-          return fallback;
-        });
+    return future.exceptionally(thrown -> {
+      Defects.current().report(STEP, thrown);
+      return fallback;
+    });
   }
 
   /** All answers, in the order of their futures, when the last one is there. */
@@ -124,7 +123,7 @@ public final class Async {
     // The result has only one of the failures, which could hide a defect behind a refusal.
     futures.forEach(Async::detach);
     return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
-        .thenApply(unused -> futures.stream().map(CompletableFuture::join).toList());
+        .thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
   }
 
   /** Starts the next step if a check passed; otherwise returns a future that has failed. */
@@ -141,9 +140,8 @@ public final class Async {
 
   /** The answer or the error of a future, as a future that never fails. */
   public static <T> CompletableFuture<Decision<T>> decided(CompletableFuture<T> future) {
-    return future.handle(
-        (answer, thrown) ->
-            answer == null ? Decision.refuse(errorOf(thrown)) : Decision.accept(answer));
+    return future.handle((answer, thrown) ->
+        answer == null ? Decision.refuse(errorOf(thrown)) : Decision.accept(answer));
   }
 
   public static <T> CompletableFuture<T> refused(BrokerError error) {

@@ -47,13 +47,12 @@ public interface BrokerContext {
       return CompletableFuture.completedFuture(known);
     }
     return Async.decided(metadataBarrier(deadline))
-        .thenCompose(
-            barrier -> {
-              MetadataImage now = image();
-              return barrier.isRefused() && !has.test(now)
-                  ? Async.refused(barrier.error())
-                  : CompletableFuture.completedFuture(now);
-            });
+        .thenCompose(barrier -> {
+          MetadataImage now = image();
+          return barrier.isRefused() && !has.test(now)
+              ? Async.refused(barrier.error())
+              : CompletableFuture.completedFuture(now);
+        });
   }
 
   /** Whether the links to the broker are up; true for this broker itself. */

@@ -46,11 +46,10 @@ public final class ImageWaits {
     }
     Future<?> end = endLater(wait);
     return wait.done()
-        .whenComplete(
-            (done, thrown) -> {
-              waits.remove(wait);
-              end.cancel(false);
-            });
+        .whenComplete((done, thrown) -> {
+          waits.remove(wait);
+          end.cancel(false);
+        });
   }
 
   private Future<?> endLater(Wait wait) {

@@ -88,15 +88,15 @@ public final class LeaderCall<R> {
     try {
       CallRights.check(context).require();
       Route route = steps.route();
-      if (route instanceof Route.Local local) {
-        Async.whenDone(steps.runLocally(local), (answer, thrown) -> ended(answer, thrown, false));
-      } else if (route instanceof Route.Forward forward) {
-        Async.whenDone(
-            steps.forward(forward.brokerId()), (answer, thrown) -> ended(answer, thrown, true));
-      } else if (route instanceof Route.NoLeader none) {
-        retry(none.error());
-      } else {
-        fail(((Route.Refused) route).error());
+      switch (route) {
+        case Route.Local local ->
+            Async.whenDone(
+                steps.runLocally(local), (answer, thrown) -> ended(answer, thrown, false));
+        case Route.Forward forward ->
+            Async.whenDone(
+                steps.forward(forward.brokerId()), (answer, thrown) -> ended(answer, thrown, true));
+        case Route.NoLeader none -> retry(none.error());
+        case Route.Refused refused -> fail(refused.error());
       }
     } catch (RuntimeException e) {
       done.completeExceptionally(e);

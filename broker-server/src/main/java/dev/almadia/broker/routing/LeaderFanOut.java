@@ -137,7 +137,7 @@ public final class LeaderFanOut<R> {
       remote.forEach((id, items) -> calls.add(storeAnswers(items, steps.forward(id, items), true)));
       Async.whenDone(
           CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)),
-          (unused, thrown) -> ended());
+          (_, thrown) -> ended());
     } catch (RuntimeException e) {
       done.completeExceptionally(e);
     } finally {
@@ -149,24 +149,23 @@ public final class LeaderFanOut<R> {
   private CompletableFuture<?> storeAnswers(
       List<Integer> items, CompletableFuture<List<Decision<R>>> call, boolean wasForwarded) {
     return Async.watched(call)
-        .handle(
-            (told, thrown) -> {
-              BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
-              for (int i = 0; i < items.size(); i++) {
-                int item = items.get(i);
-                Decision<R> answer =
-                    told != null && told.size() == items.size()
-                        ? told.get(i)
-                        : Decision.refuse(error == null ? steps.noAnswer(item) : error);
-                open[item] = answer.isRefused() && steps.isRetryable(answer.error(), wasForwarded);
-                answers.set(
-                    item,
-                    open[item] && wasForwarded
-                        ? Decision.refuse(Retryable.lastAtOther(answer.error()))
-                        : answer);
-              }
-              return null;
-            });
+        .handle((told, thrown) -> {
+          BrokerError error = thrown == null ? null : Statuses.errorOf(thrown);
+          for (int i = 0; i < items.size(); i++) {
+            int item = items.get(i);
+            Decision<R> answer =
+                told != null && told.size() == items.size()
+                    ? told.get(i)
+                    : Decision.refuse(error == null ? steps.noAnswer(item) : error);
+            open[item] = answer.isRefused() && steps.isRetryable(answer.error(), wasForwarded);
+            answers.set(
+                item,
+                open[item] && wasForwarded
+                    ? Decision.refuse(Retryable.lastAtOther(answer.error()))
+                    : answer);
+          }
+          return null;
+        });
   }
 
   private void ended() {

@@ -56,16 +56,15 @@ public final class LongPoll {
       Runnable next) {
     LongPoll poll = new LongPoll(context, next);
     List<AutoCloseable> listeners = new ArrayList<>(conditions.size());
-    conditions.forEach(
-        (raftGroupId, wanted) ->
-            listeners.add(
-                broker.onViewChange(
-                    raftGroupId,
-                    view -> {
-                      if (wanted.test(view)) {
-                        poll.end();
-                      }
-                    })));
+    conditions.forEach((raftGroupId, wanted) ->
+        listeners.add(
+            broker.onViewChange(
+                raftGroupId,
+                view -> {
+                  if (wanted.test(view)) {
+                    poll.end();
+                  }
+                })));
     AutoCloseable listening =
         () -> {
           for (AutoCloseable listener : listeners) {
@@ -80,13 +79,12 @@ public final class LongPoll {
       context.removeListener(poll.onCancel);
     }
     // Catches a change between the caller's view and the listener's registration.
-    conditions.forEach(
-        (raftGroupId, wanted) -> {
-          GroupView now = broker.raft().view(raftGroupId);
-          if (now == null || wanted.test(now)) {
-            poll.end();
-          }
-        });
+    conditions.forEach((raftGroupId, wanted) -> {
+      GroupView now = broker.raft().view(raftGroupId);
+      if (now == null || wanted.test(now)) {
+        poll.end();
+      }
+    });
   }
 
   /** When the timers have stopped, the broker is at its end: there is nothing to wait for. */

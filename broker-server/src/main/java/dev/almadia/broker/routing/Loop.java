@@ -105,7 +105,7 @@ public final class Loop implements AutoCloseable {
       return;
     }
     try {
-      Future<?> unused = executor.schedule(this::run, delayNanos, TimeUnit.NANOSECONDS);
+      Future<?> _ = executor.schedule(this::run, delayNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("the broker has stopped", e);
     }
@@ -118,13 +118,12 @@ public final class Loop implements AutoCloseable {
     // The turn may end on a thread that is not the broker's.
     Defects defects = Defects.current();
     try {
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           turn.get()
-              .whenComplete(
-                  (answer, thrown) -> {
-                    defects.report(name, thrown);
-                    scheduleNext(defects);
-                  });
+              .whenComplete((answer, thrown) -> {
+                defects.report(name, thrown);
+                scheduleNext(defects);
+              });
     } catch (Throwable thrown) {
       defects.reportUncaught(name, thrown);
       scheduleNext(defects);

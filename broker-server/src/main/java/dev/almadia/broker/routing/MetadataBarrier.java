@@ -77,13 +77,12 @@ public final class MetadataBarrier {
       outcome =
           Async.within(broker, outcome, Math.max(leftMs - MARGIN_MS, leftMs / 2), Outcome.FAILED);
     }
-    return outcome.thenCompose(
-        known ->
-            switch (known) {
-              case PASSED -> CompletableFuture.completedFuture(Ok.OK);
-              case FAILED -> Async.refused(Retryable.metadataBehind());
-              case FULL -> Async.refused(Errors.throttled("queue of unknown names", WAITERS_MAX));
-            });
+    return outcome.thenCompose(known ->
+        switch (known) {
+          case PASSED -> CompletableFuture.completedFuture(Ok.OK);
+          case FAILED -> Async.refused(Retryable.metadataBehind());
+          case FULL -> Async.refused(Errors.throttled("queue of unknown names", WAITERS_MAX));
+        });
   }
 
   /** The round belongs to no call, so the end of the first caller does not cancel it. */
@@ -93,11 +92,10 @@ public final class MetadataBarrier {
     CompletableFuture<Outcome> outcome =
         Async.decided(
                 LeaderCall.start(broker, Hop.PROXY, Context.ROOT, budget, new ReadIndex(until)))
-            .thenCompose(
-                index ->
-                    index.isRefused()
-                        ? CompletableFuture.completedFuture(false)
-                        : awaitApplied(index.value(), until))
+            .thenCompose(index ->
+                index.isRefused()
+                    ? CompletableFuture.completedFuture(false)
+                    : awaitApplied(index.value(), until))
             // The callers must not go on in the shard's thread.
             .thenApplyAsync(
                 isApplied -> isApplied ? Outcome.PASSED : Outcome.FAILED, Async.timer(broker));

@@ -36,11 +36,10 @@ public record ReadPool(int brokerId, Executor executor, FairShares places) {
       throw new RejectedExecutionException("the principal has its share of the read queue");
     }
     try {
-      executor.execute(
-          () -> {
-            place.close();
-            task.run();
-          });
+      executor.execute(() -> {
+        place.close();
+        task.run();
+      });
     } catch (RejectedExecutionException e) {
       place.close();
       throw e;

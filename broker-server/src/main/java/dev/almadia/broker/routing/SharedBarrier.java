@@ -19,6 +19,7 @@ import java.util.function.Supplier;
  *
  * @param <T> the outcome of a round
  */
+@SuppressWarnings("UndefinedEquals") // A future equals only itself.
 public final class SharedBarrier<T> {
   /** Names the principal of a request that is no gRPC call, for its share of the places. */
   public static final Context.Key<String> PRINCIPAL = Context.key("almadia-barrier-principal");

@@ -48,13 +48,12 @@ public final class TopicLookup {
       return Async.refused(nameCheck.error());
     }
     return imageWith(name, partition, call)
-        .thenCompose(
-            image -> {
-              TopicImage topic = topicIn(image, name, call);
-              return topic == null
-                  ? Async.refused(TopicNames.notFound(image, name))
-                  : CompletableFuture.completedFuture(topic);
-            });
+        .thenCompose(image -> {
+          TopicImage topic = topicIn(image, name, call);
+          return topic == null
+              ? Async.refused(TopicNames.notFound(image, name))
+              : CompletableFuture.completedFuture(topic);
+        });
   }
 
   /** Finds a topic. Those of these partitions that the result lacks do not exist. */

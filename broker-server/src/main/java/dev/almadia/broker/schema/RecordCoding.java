@@ -78,32 +78,26 @@ final class RecordCoding {
     Decision<Ok> allowed =
         checkCount("json", request.getJsonCount())
             .then(ok -> RecordEncoder.checkNames(request))
-            .then(
-                ok ->
-                    request.getSubject().isEmpty()
-                        ? Decision.ok()
-                        : rights.check(
-                            call,
-                            SchemaServiceGrpc.getEncodeMethod(),
-                            Permission.PERMISSION_TOPIC_DESCRIBE,
-                            request.getSubject()));
+            .then(ok ->
+                request.getSubject().isEmpty()
+                    ? Decision.ok()
+                    : rights.check(
+                        call,
+                        SchemaServiceGrpc.getEncodeMethod(),
+                        Permission.PERMISSION_TOPIC_DESCRIBE,
+                        request.getSubject()));
     return Async.ifAccepted(allowed, ok -> configOf(request.getTopic(), call))
-        .thenCompose(
-            config ->
-                registryWith(request.getSchemaId(), call)
-                    .thenCompose(
-                        registry ->
-                            work.run(
-                                request.getTopic(),
-                                request,
-                                call,
-                                () ->
-                                    RecordEncoder.of(registry, cache, request, config)
-                                        .map(
-                                            own ->
-                                                new CopyEncoder(
-                                                    registry, cache, request, config, own))
-                                        .map(encoder -> encodeSome(encoder, request)))));
+        .thenCompose(config ->
+            registryWith(request.getSchemaId(), call)
+                .thenCompose(registry ->
+                    work.run(
+                        request.getTopic(),
+                        request,
+                        call,
+                        () ->
+                            RecordEncoder.of(registry, cache, request, config)
+                                .map(own -> new CopyEncoder(registry, cache, request, config, own))
+                                .map(encoder -> encodeSome(encoder, request)))));
   }
 
   private CompletableFuture<Registry> registryWith(int id, CallContext call) {
@@ -132,16 +126,14 @@ final class RecordCoding {
     return Async.ifAccepted(
             checkCount("records", request.getRecordsCount()),
             ok -> configOf(request.getTopic(), call))
-        .thenCompose(
-            config ->
-                decoderFor(request, config, call)
-                    .thenCompose(
-                        decoder ->
-                            work.run(
-                                request.getTopic(),
-                                request,
-                                call,
-                                () -> Decision.accept(decodeSome(decoder, request, call)))));
+        .thenCompose(config ->
+            decoderFor(request, config, call)
+                .thenCompose(decoder ->
+                    work.run(
+                        request.getTopic(),
+                        request,
+                        call,
+                        () -> Decision.accept(decodeSome(decoder, request, call)))));
   }
 
   /** It asks the registry's leader once at most, and only about records that give a reason. */
@@ -156,21 +148,19 @@ final class RecordCoding {
             request,
             call,
             () -> Decision.accept(decoder.doubtAbout(request.getRecordsList())))
-        .thenCompose(
-            doubt -> {
-              boolean isQuiet = doubt == Doubt.SLIGHT && known != null && !quietUntil.isExpired();
-              if (doubt == Doubt.NONE || isQuiet) {
-                return CompletableFuture.completedFuture(decoder);
-              }
-              return log.current(call.deadline())
-                  .thenApply(
-                      current -> {
-                        if (doubt == Doubt.SLIGHT && current.equals(known)) {
-                          quietUntil = broker.deadlineAfter(QUIET_MS);
-                        }
-                        return new RecordDecoder(current, cache, request, config);
-                      });
-            });
+        .thenCompose(doubt -> {
+          boolean isQuiet = doubt == Doubt.SLIGHT && known != null && !quietUntil.isExpired();
+          if (doubt == Doubt.NONE || isQuiet) {
+            return CompletableFuture.completedFuture(decoder);
+          }
+          return log.current(call.deadline())
+              .thenApply(current -> {
+                if (doubt == Doubt.SLIGHT && current.equals(known)) {
+                  quietUntil = broker.deadlineAfter(QUIET_MS);
+                }
+                return new RecordDecoder(current, cache, request, config);
+              });
+        });
   }
 
   private DecodeResponse decodeSome(
@@ -224,11 +214,10 @@ final class RecordCoding {
   private CompletableFuture<TopicConfig> configOf(String name, CallContext call) {
     return broker
         .imageWith(image -> name.isEmpty() || image.topic(name) != null, call.deadline())
-        .thenApply(
-            image -> {
-              TopicImage topic = image.topic(name);
-              return topic == null ? TopicConfig.getDefaultInstance() : topic.config();
-            });
+        .thenApply(image -> {
+          TopicImage topic = image.topic(name);
+          return topic == null ? TopicConfig.getDefaultInstance() : topic.config();
+        });
   }
 
   private static Decision<Ok> checkCount(String field, int count) {

@@ -107,9 +107,8 @@ final class RegistryCalls {
             request,
             call,
             registry -> new Registrations(registry, cache, request).known())
-        .thenCompose(
-            known ->
-                known.map(CompletableFuture::completedFuture).orElseGet(() -> add(request, call)));
+        .thenCompose(known ->
+            known.map(CompletableFuture::completedFuture).orElseGet(() -> add(request, call)));
   }
 
   private CompletableFuture<RegisterSchemaResponse> add(
@@ -140,13 +139,12 @@ final class RegistryCalls {
                         () ->
                             allowed
                                 .get()
-                                .then(
-                                    same ->
-                                        rights.checkRead(
-                                            call,
-                                            getRegisterSchemaMethod(),
-                                            subject,
-                                            request.getSchema())),
+                                .then(same ->
+                                    rights.checkRead(
+                                        call,
+                                        getRegisterSchemaMethod(),
+                                        subject,
+                                        request.getSchema())),
                         rule)));
   }
 
@@ -191,24 +189,22 @@ final class RegistryCalls {
                 isKnown
                     ? CompletableFuture.completedFuture(Objects.requireNonNull(known))
                     : log.current(call.deadline()))
-        .thenCompose(
-            registry ->
-                isSlow
-                    ? work.run(request, call, () -> rule.apply(registry))
-                    : Async.ifAccepted(rule.apply(registry), CompletableFuture::completedFuture));
+        .thenCompose(registry ->
+            isSlow
+                ? work.run(request, call, () -> rule.apply(registry))
+                : Async.ifAccepted(rule.apply(registry), CompletableFuture::completedFuture));
   }
 
   CompletableFuture<ListSchemasResponse> list(ListSchemasRequest request, CallContext call) {
     return read(
         rights
             .check(call, getListSchemasMethod(), PERMISSION_TOPIC_DESCRIBE, request.getSubject())
-            .then(
-                ok ->
-                    rights.check(
-                        call,
-                        getListSchemasMethod(),
-                        PERMISSION_TOPIC_DESCRIBE,
-                        request.getReferringTo().getSubject())),
+            .then(ok ->
+                rights.check(
+                    call,
+                    getListSchemasMethod(),
+                    PERMISSION_TOPIC_DESCRIBE,
+                    request.getReferringTo().getSubject())),
         request,
         call,
         registry ->
@@ -256,17 +252,15 @@ final class RegistryCalls {
     String subject = request.getSubject();
     return Async.ifAccepted(
             SubjectNames.checkIfSet(subject)
-                .then(
-                    ok ->
-                        rights.check(
-                            call, getGetSubjectConfigMethod(), PERMISSION_TOPIC_DESCRIBE, subject)),
+                .then(ok ->
+                    rights.check(
+                        call, getGetSubjectConfigMethod(), PERMISSION_TOPIC_DESCRIBE, subject)),
             ok -> log.current(call.deadline()))
-        .thenApply(
-            registry ->
-                GetSubjectConfigResponse.newBuilder()
-                    .setConfig(registry.config(subject))
-                    .setEffective(SubjectConfigs.effective(registry, subject))
-                    .build());
+        .thenApply(registry ->
+            GetSubjectConfigResponse.newBuilder()
+                .setConfig(registry.config(subject))
+                .setEffective(SubjectConfigs.effective(registry, subject))
+                .build());
   }
 
   CompletableFuture<UpdateSubjectConfigResponse> updateConfig(
@@ -389,11 +383,10 @@ final class RegistryCalls {
     return Features.check(Feature.SCHEMAS, broker.image())
         .then(ok -> rule.apply(registry))
         .then(change -> change.ownedBy(owner, registry).within(registry, log.bytesMax()))
-        .then(
-            change ->
-                hasShare
-                    ? checkShare(owner, change.growthBytes(registry)).map(ok -> change)
-                    : Decision.accept(change));
+        .then(change ->
+            hasShare
+                ? checkShare(owner, change.growthBytes(registry)).map(ok -> change)
+                : Decision.accept(change));
   }
 
   private Decision<Ok> checkShare(String owner, long bytes) {

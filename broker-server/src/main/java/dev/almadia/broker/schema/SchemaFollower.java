@@ -145,16 +145,15 @@ final class SchemaFollower {
   private CompletableFuture<LogState> round() {
     return broker
         .imageWith(image -> SchemaPartition.raftGroupOf(image) != 0, null)
-        .thenCompose(
-            image -> {
-              long raftGroupId = SchemaPartition.raftGroupOf(image);
-              if (raftGroupId == 0) {
-                return CompletableFuture.completedFuture(advance(LogState.NO_TOPIC));
-              }
-              Round round = new Round(raftGroupId);
-              round.read();
-              return round.done;
-            });
+        .thenCompose(image -> {
+          long raftGroupId = SchemaPartition.raftGroupOf(image);
+          if (raftGroupId == 0) {
+            return CompletableFuture.completedFuture(advance(LogState.NO_TOPIC));
+          }
+          Round round = new Round(raftGroupId);
+          round.read();
+          return round.done;
+        });
   }
 
   /** Two whole states would not fit into a small heap, so the old one goes first. */

@@ -59,11 +59,10 @@ public final class SchemaMirror {
     return log.currentState(null)
         .thenCompose(round::start)
         .whenComplete(Cleanup.of((outcome, thrown) -> round.memory.close()))
-        .thenApply(
-            outcome -> {
-              last = outcome;
-              return outcome.gaps();
-            });
+        .thenApply(outcome -> {
+          last = outcome;
+          return outcome.gaps();
+        });
   }
 
   /** Its steps follow each other. */
@@ -90,11 +89,10 @@ public final class SchemaMirror {
       }
       return export
           .apply(ExportSchemasRequest.newBuilder().setEtag(known.etag()).setHasAll(true).build())
-          .thenCompose(
-              page ->
-                  page.getEtag().equals(known.etag())
-                      ? CompletableFuture.completedFuture(known)
-                      : take(page));
+          .thenCompose(page ->
+              page.getEtag().equals(known.etag())
+                  ? CompletableFuture.completedFuture(known)
+                  : take(page));
     }
 
     private MirrorScope scope() {

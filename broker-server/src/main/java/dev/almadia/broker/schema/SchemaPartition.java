@@ -255,11 +255,8 @@ final class SchemaPartition {
     return broker
         .readPool()
         .supply(() -> batchOf(request, topic))
-        .thenCompose(
-            batch ->
-                partitions
-                    .get(expected.getGroupId())
-                    .append(new Append(topic, 0, batch, conditions)))
+        .thenCompose(batch ->
+            partitions.get(expected.getGroupId()).append(new Append(topic, 0, batch, conditions)))
         .whenComplete((written, thrown) -> reserve(request, thrown))
         .thenApply(written -> AppendSchemaLogResponse.getDefaultInstance());
   }

@@ -78,10 +78,8 @@ final class SchemaWork {
         Kind.SERIAL,
         heapBytes,
         () ->
-            pool.supply(
-                () ->
-                    (call.context().isCancelled() ? Decision.<T>refuse(busy()) : work.get())
-                        .value()));
+            pool.supply(() ->
+                (call.context().isCancelled() ? Decision.<T>refuse(busy()) : work.get()).value()));
   }
 
   private static BrokerError busy() {

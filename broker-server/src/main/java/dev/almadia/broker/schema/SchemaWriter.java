@@ -294,7 +294,7 @@ final class SchemaWriter {
     /** A batch that was sent again may have a later term than its decision. */
     private void applied(Batch<T> batch, long term) {
       LogState after = batch.after();
-      LogState unused = follower.advance(after.with(List.of(), term, after.position().getOffset()));
+      LogState _ = follower.advance(after.with(List.of(), term, after.position().getOffset()));
       result.complete(batch.result());
     }
 

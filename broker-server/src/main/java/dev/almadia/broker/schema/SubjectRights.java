@@ -63,12 +63,11 @@ record SubjectRights(AccessControl access) {
     return access.isOff()
         ? change
         : change.whenComplete(
-            Cleanup.of(
-                (answer, thrown) ->
-                    access.auditChange(
-                        call.caller(),
-                        call.origin(method),
-                        what,
-                        thrown == null ? "OK" : Statuses.nameOf(Async.errorOf(thrown)))));
+            Cleanup.of((answer, thrown) ->
+                access.auditChange(
+                    call.caller(),
+                    call.origin(method),
+                    what,
+                    thrown == null ? "OK" : Statuses.nameOf(Async.errorOf(thrown)))));
   }
 }

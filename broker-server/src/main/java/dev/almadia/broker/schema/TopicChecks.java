@@ -66,13 +66,11 @@ final class TopicChecks implements SchemaChecks {
     CompletableFuture<Pass> first =
         isSmall && quick.newChecker().isQuick() ? quick.here() : onPool.apply(known);
     return first
-        .thenCompose(
-            pass ->
-                pass.isFinal
-                    ? first
-                    : log.current(call.deadline())
-                        .thenCompose(
-                            current -> current.equals(known) ? first : onPool.apply(current)))
+        .thenCompose(pass ->
+            pass.isFinal
+                ? first
+                : log.current(call.deadline())
+                    .thenCompose(current -> current.equals(known) ? first : onPool.apply(current)))
         .thenApply(pass -> pass.bad);
   }
 
@@ -110,11 +108,10 @@ final class TopicChecks implements SchemaChecks {
               kind,
               0,
               () -> submit(call.deadline()))
-          .thenCompose(
-              same ->
-                  isDone
-                      ? CompletableFuture.completedFuture(this)
-                      : onPool(TopicTurns.Kind.CONTINUED, call));
+          .thenCompose(same ->
+              isDone
+                  ? CompletableFuture.completedFuture(this)
+                  : onPool(TopicTurns.Kind.CONTINUED, call));
     }
 
     private CompletableFuture<Pass> submit(@Nullable Deadline deadline) {

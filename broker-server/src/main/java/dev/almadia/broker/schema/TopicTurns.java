@@ -98,18 +98,17 @@ final class TopicTurns {
     Turn turn = new Turn(line, kind, heapBytes);
     CompletableFuture<T> result = new CompletableFuture<>();
     // The result completes first, so that its continuation is in line before the next turn starts.
-    var unused =
+    var _ =
         turn.started
             .thenCompose(ok -> work.get())
-            .whenComplete(
-                (value, thrown) -> {
-                  if (thrown == null) {
-                    result.complete(value);
-                  } else {
-                    result.completeExceptionally(thrown);
-                  }
-                  inOrder.execute(() -> end(line, turn));
-                });
+            .whenComplete((value, thrown) -> {
+              if (thrown == null) {
+                result.complete(value);
+              } else {
+                result.completeExceptionally(thrown);
+              }
+              inOrder.execute(() -> end(line, turn));
+            });
     inOrder.execute(() -> add(line, turn));
     return result;
   }

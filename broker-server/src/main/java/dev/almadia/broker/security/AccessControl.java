@@ -276,12 +276,11 @@ public final class AccessControl {
       return CompletableFuture.completedFuture(Caller.ANONYMOUS);
     }
     return identify(authorization, session, origin)
-        .thenApply(
-            identity -> {
-              Caller caller = identity.isRefused() ? Caller.ANONYMOUS : identity.value();
-              enforce(verifyCaller(identity, session != null), caller, origin).require();
-              return caller;
-            });
+        .thenApply(identity -> {
+          Caller caller = identity.isRefused() ? Caller.ANONYMOUS : identity.value();
+          enforce(verifyCaller(identity, session != null), caller, origin).require();
+          return caller;
+        });
   }
 
   /** Finds the caller of some credentials, or why they are invalid, in any mode. */
@@ -289,16 +288,15 @@ public final class AccessControl {
       @Nullable String authorization, @Nullable SSLSession session, Origin origin) {
     return authenticator
         .authenticate(authorization, session, origin.address())
-        .handle(
-            (caller, thrown) -> {
-              if (thrown == null) {
-                return origin.locate(Decision.accept(caller));
-              }
-              if (thrown instanceof BrokerException refused) {
-                return Decision.refuse(refused.error());
-              }
-              throw new CompletionException(thrown);
-            });
+        .handle((caller, thrown) -> {
+          if (thrown == null) {
+            return origin.locate(Decision.accept(caller));
+          }
+          if (thrown instanceof BrokerException refused) {
+            return Decision.refuse(refused.error());
+          }
+          throw new CompletionException(thrown);
+        });
   }
 
   /** The refusal of a password that SCRAM has found wrong. */

@@ -38,14 +38,13 @@ public final class FairExecutor {
     }
     running.add(owner);
     try {
-      pool.execute(
-          () -> {
-            try {
-              task.run();
-            } finally {
-              passOn(owner);
-            }
-          });
+      pool.execute(() -> {
+        try {
+          task.run();
+        } finally {
+          passOn(owner);
+        }
+      });
     } catch (RuntimeException | Error e) {
       running.remove(owner);
       throw e;

@@ -59,7 +59,7 @@ final class AgentThreads {
   }
 
   private AtomicReference<@Nullable Runner> slot(String name) {
-    return slots.computeIfAbsent(name, unused -> new AtomicReference<>());
+    return slots.computeIfAbsent(name, _ -> new AtomicReference<>());
   }
 
   void start(List<RaftAgent> agents) {

@@ -559,7 +559,7 @@ public final class Broker {
       awaitCalls(forClients, CALLS_END_MS);
       running.beginStop();
       running.beginStopRaft();
-      boolean unused = pollUntil(running::isRaftStopped, config.timing().stopMs());
+      boolean _ = pollUntil(running::isRaftStopped, config.timing().stopMs());
       awaitCalls(forClients, ANSWERS_MS);
       // The last calls that others forwarded: cut off, a write would have an unknown outcome.
       forBrokers.shutdown();
@@ -578,7 +578,7 @@ public final class Broker {
   /** Waits until the calls on the ports of clients have ended. */
   private void awaitCalls(Server forClients, long millisMax) {
     HttpFront front = http;
-    boolean unused =
+    boolean _ =
         pollUntil(
             () ->
                 forClients.isTerminated()
@@ -589,7 +589,7 @@ public final class Broker {
 
   private static void awaitEnd(Server server, long millisMax) {
     try {
-      boolean unused = server.awaitTermination(millisMax, TimeUnit.MILLISECONDS);
+      boolean _ = server.awaitTermination(millisMax, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -127,9 +127,8 @@ public final class BrokerServices implements AutoCloseable {
     LastEntries lastEntries = new LastEntries(running.partitions());
     running
         .loneReplicas()
-        .rewindWith(
-            views ->
-                lastEntries.endsOfHeld(views).thenCompose(ends -> rewinds.rewind(ends, false)));
+        .rewindWith(views ->
+            lastEntries.endsOfHeld(views).thenCompose(ends -> rewinds.rewind(ends, false)));
     TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup);
     BatchLosses losses = new BatchLosses(parts, segments.losses());
     open.add(topics.bindService());

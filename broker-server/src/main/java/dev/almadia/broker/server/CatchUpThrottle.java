@@ -23,6 +23,7 @@ final class CatchUpThrottle implements MetadataListener {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public void imageChanged(MetadataImage before, MetadataImage after) {
     if (before.operations() != after.operations()) {
       follow(after);

@@ -52,7 +52,7 @@ final class DamagedDirectory {
         Deadline.after(othersOf(config).isEmpty() ? -1 : 2 * waitMs, TimeUnit.MILLISECONDS);
     while (true) {
       try {
-        RepairNote unused = new RepairNote(Broker.identity(directory));
+        RepairNote _ = new RepairNote(Broker.identity(directory));
         return RepairingLogStore.open(directory, options);
       } catch (StoreException e) {
         boolean mayPass =
@@ -70,12 +70,11 @@ final class DamagedDirectory {
     Set<Endpoint> others = new LinkedHashSet<>(config.join());
     config
         .initialBrokers()
-        .forEach(
-            (id, address) -> {
-              if (id != config.brokerId()) {
-                others.add(address);
-              }
-            });
+        .forEach((id, address) -> {
+          if (id != config.brokerId()) {
+            others.add(address);
+          }
+        });
     return others;
   }
 
@@ -123,9 +122,8 @@ final class DamagedDirectory {
       }
       try (EarlyQuestions questions = new EarlyQuestions(config, tls, directory, others)) {
         decision.hear(
-            questions.ask(
-                request ->
-                    request.setPutBack(true).setObstacle(decision.obstacle(what, obstacle))));
+            questions.ask(request ->
+                request.setPutBack(true).setObstacle(decision.obstacle(what, obstacle))));
       }
       decision.addresses().forEach(address -> add(address, others));
     }

@@ -82,9 +82,8 @@ public final class DirectoryRepair implements AutoCloseable {
     // Only the salvaged metadata tells the feature level.
     Set<Long> cut =
         first.plan.replicas().stream()
-            .filter(
-                one ->
-                    one.outcome() != Outcome.REMOVED && !one.isMetadata() && one.lostEntries() > 0)
+            .filter(one ->
+                one.outcome() != Outcome.REMOVED && !one.isMetadata() && one.lostEntries() > 0)
             .map(RepairPlan.Replica::raftGroupId)
             .collect(Collectors.toSet());
     if (cut.isEmpty() || !first.takesStandIns) {
@@ -142,7 +141,7 @@ public final class DirectoryRepair implements AutoCloseable {
 
   private static @Nullable String damageOfNote(DataDirectory directory) {
     try {
-      RepairNote unused = new RepairNote(Broker.identity(directory));
+      RepairNote _ = new RepairNote(Broker.identity(directory));
       return null;
     } catch (StoreException e) {
       if (e.reason() != Reason.CORRUPT) {
@@ -189,13 +188,12 @@ public final class DirectoryRepair implements AutoCloseable {
     }
     image
         .partitionsByRaftGroup()
-        .forEach(
-            (raftGroupId, placed) -> {
-              int replicaId = placed.partition().replicaOn(self);
-              if (replicaId != 0) {
-                replicas.put(raftGroupId, replicaOf(replicaId, placed.partition().target()));
-              }
-            });
+        .forEach((raftGroupId, placed) -> {
+          int replicaId = placed.partition().replicaOn(self);
+          if (replicaId != 0) {
+            replicas.put(raftGroupId, replicaOf(replicaId, placed.partition().target()));
+          }
+        });
     store.adopt(replicas);
     // Otherwise a recovery would not know the newest partitions.
     store.commitState(creationIndex);
@@ -276,18 +274,17 @@ public final class DirectoryRepair implements AutoCloseable {
   private void checkReplicas(MetadataImage image) {
     store
         .groups()
-        .forEach(
-            (raftGroupId, group) -> {
-              PartitionOfTopic placed = image.partitionOf(raftGroupId);
-              if (group.damage() != null && (placed != null || raftGroupId == METADATA)) {
-                throw new StoreException(
-                    Reason.IO,
-                    "the journal is intact, but the replica of "
-                        + (placed == null ? "the metadata" : placed.resource())
-                        + (" is damaged (" + group.damage() + ")")
-                        + "; a repair cannot fix that: start the broker, and follow 'almadia cluster health' to its next step");
-              }
-            });
+        .forEach((raftGroupId, group) -> {
+          PartitionOfTopic placed = image.partitionOf(raftGroupId);
+          if (group.damage() != null && (placed != null || raftGroupId == METADATA)) {
+            throw new StoreException(
+                Reason.IO,
+                "the journal is intact, but the replica of "
+                    + (placed == null ? "the metadata" : placed.resource())
+                    + (" is damaged (" + group.damage() + ")")
+                    + "; a repair cannot fix that: start the broker, and follow 'almadia cluster health' to its next step");
+          }
+        });
   }
 
   private RepairPlan.Replica planOf(MetadataImage image, long raftGroupId, boolean isAlone) {

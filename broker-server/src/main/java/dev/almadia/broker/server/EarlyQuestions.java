@@ -91,11 +91,10 @@ final class EarlyQuestions implements AutoCloseable {
     AskClusterRequest question = more.apply(request.toBuilder()).build();
     List<ListenableFuture<AskClusterResponse>> calls =
         channels.stream()
-            .map(
-                channel ->
-                    BrokerServiceGrpc.newFutureStub(channel)
-                        .withDeadlineAfter(ASK_SECONDS, TimeUnit.SECONDS)
-                        .askCluster(question))
+            .map(channel ->
+                BrokerServiceGrpc.newFutureStub(channel)
+                    .withDeadlineAfter(ASK_SECONDS, TimeUnit.SECONDS)
+                    .askCluster(question))
             .toList();
     List<AskClusterResponse> answers = new ArrayList<>();
     for (ListenableFuture<AskClusterResponse> call : calls) {

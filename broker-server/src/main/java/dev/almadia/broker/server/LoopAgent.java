@@ -56,7 +56,7 @@ final class LoopAgent implements AgentThreads.Runner {
   private void queueTurn() {
     if (!hasTurnQueued && !stopped) {
       hasTurnQueued = true;
-      var unused = loop.schedule(this::turn, 0, TimeUnit.NANOSECONDS);
+      var _ = loop.schedule(this::turn, 0, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -71,7 +71,7 @@ final class LoopAgent implements AgentThreads.Runner {
       } else if (!hasTimer) {
         // A running timer is never too late, because it waits for the next tick.
         hasTimer = true;
-        var unused = loop.schedule(this::onTimer, agent.idleNanos(), TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(this::onTimer, agent.idleNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (RuntimeException | Error e) {
       stopped = true;

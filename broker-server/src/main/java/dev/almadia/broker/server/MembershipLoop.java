@@ -220,10 +220,10 @@ final class MembershipLoop implements AutoCloseable {
           startRaftWhenAdmitted(joining);
           member.turn();
           if (isDrained()) {
-            boolean unused = whenDrained.turn();
+            boolean _ = whenDrained.turn();
           } else if (disk.isLow() && !broker.isStopping()) {
             // A leader with free space can still accept records.
-            boolean unused = whenFull.turn();
+            boolean _ = whenFull.turn();
           }
           moves.turn();
           if (raftStarted) {

@@ -102,11 +102,9 @@ final class ObjectPools implements ObjectRequests, AutoCloseable {
     }
     pools
         .values()
-        .forEach(
-            pool -> {
-              boolean unused =
-                  Uninterruptibles.awaitTerminationUninterruptibly(
-                      pool, Duration.ofMillis(CLOSE_MS));
-            });
+        .forEach(pool -> {
+          boolean _ =
+              Uninterruptibles.awaitTerminationUninterruptibly(pool, Duration.ofMillis(CLOSE_MS));
+        });
   }
 }

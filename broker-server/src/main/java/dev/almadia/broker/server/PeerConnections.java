@@ -184,7 +184,7 @@ final class PeerConnections implements AutoCloseable {
     failureDetector.turn(isMember ? others : List.of(), links);
     if (!isMember && isMetadataDamaged) {
       for (int brokerId : directory.wanted()) {
-        boolean unused =
+        boolean _ =
             links.isConnected(brokerId) && links.send(brokerId, Lane.CONTROL, PeerBatch.EMPTY);
       }
     }
@@ -235,7 +235,7 @@ final class PeerConnections implements AutoCloseable {
     PeerBatch batch = PeerBatch.EMPTY.with(report).withAccessRevision(exchange.access().revision());
     for (int brokerId : images.get().brokers().keySet()) {
       if (links.isConnected(brokerId)) {
-        boolean unused = out.send(brokerId, Lane.CONTROL, batch);
+        boolean _ = out.send(brokerId, Lane.CONTROL, batch);
       }
     }
   }

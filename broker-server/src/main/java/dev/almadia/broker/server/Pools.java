@@ -139,7 +139,7 @@ final class Pools implements AutoCloseable {
 
   private static void awaitEnd(ThreadPoolExecutor pool) {
     try {
-      boolean unused = pool.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS);
+      boolean _ = pool.awaitTermination(CLOSE_MS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

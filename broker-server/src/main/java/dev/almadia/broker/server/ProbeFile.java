@@ -24,7 +24,7 @@ final class ProbeFile {
   void writeAndSync() throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      int unused = channel.write(ByteBuffer.allocate(Long.BYTES).putLong(0, ++probes), 0);
+      int _ = channel.write(ByteBuffer.allocate(Long.BYTES).putLong(0, ++probes), 0);
       channel.force(false);
     }
   }

@@ -65,13 +65,11 @@ public record RepairPlan(int brokerId, String damage, boolean mayLackMore, List<
   /** Whether the repair may lose something that no other broker has. */
   public boolean losesData() {
     return replicas.stream()
-        .anyMatch(
-            one ->
-                switch (one.outcome()) {
-                  case GOES_ON ->
-                      mayLackMore || one.lostEntries() > 0 || !one.stateLoss().isEmpty();
-                  case REBUILT -> false;
-                  case REMOVED, UNUSABLE -> true;
-                });
+        .anyMatch(one ->
+            switch (one.outcome()) {
+              case GOES_ON -> mayLackMore || one.lostEntries() > 0 || !one.stateLoss().isEmpty();
+              case REBUILT -> false;
+              case REMOVED, UNUSABLE -> true;
+            });
   }
 }

@@ -45,12 +45,11 @@ final class ReplicaRevival {
   void run() {
     store
         .groups()
-        .forEach(
-            (raftGroupId, group) -> {
-              if (group.damage() != null && image.partitionOf(raftGroupId) != null) {
-                causes.put(raftGroupId, group.damage());
-              }
-            });
+        .forEach((raftGroupId, group) -> {
+          if (group.damage() != null && image.partitionOf(raftGroupId) != null) {
+            causes.put(raftGroupId, group.damage());
+          }
+        });
     store.remakeStates(
         causes.keySet(), (id, log) -> log.lacksCheckpoint() ? remake(id, log) : null);
     if (isLastResort && store.revived().isEmpty()) {
@@ -65,12 +64,11 @@ final class ReplicaRevival {
   String damage() {
     return store.revived().stream()
         .findFirst()
-        .map(
-            id ->
-                "the replica of "
-                    + Objects.requireNonNull(image.partitionOf(id)).resource()
-                    + " is damaged: "
-                    + causes.getOrDefault(id, "it cannot read an entry that may list segments"))
+        .map(id ->
+            "the replica of "
+                + Objects.requireNonNull(image.partitionOf(id)).resource()
+                + " is damaged: "
+                + causes.getOrDefault(id, "it cannot read an entry that may list segments"))
         .orElse("");
   }
 

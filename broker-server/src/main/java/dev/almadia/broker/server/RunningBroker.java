@@ -673,7 +673,7 @@ public final class RunningBroker implements ControlContext {
 
   private CompletableFuture<MetadataResult> appendMetadata(MetadataCommand command) {
     return metadataCommands.propose(
-        MetadataImage.METADATA_GROUP, command.getSerializedSize(), unused -> command.toByteArray());
+        MetadataImage.METADATA_GROUP, command.getSerializedSize(), _ -> command.toByteArray());
   }
 
   @Override

@@ -35,7 +35,7 @@ public final class SettingsCheck {
    * @throws StartupException with the message of the start
    */
   public static void run(BrokerConfig config, Consumer<String> warnings) throws StartupException {
-    var unused = BrokerTls.open(config);
+    var _ = BrokerTls.open(config);
     SettingsCheck ports = new SettingsCheck();
     ports.take(config.network().internalListen(), Setting.INTERNAL_LISTEN);
     ports.take(config.network().listen(), Setting.LISTEN);

@@ -37,14 +37,12 @@ record UnmetConfigLog(BooleanSupplier isServing, Consumer<String> log) implement
     }
     after
         .queueGroups()
-        .forEach(
-            (name, group) -> {
-              var former = before.queueGroups().get(name);
-              if (group.getRevision() > before.revision()) {
-                logNew(
-                    UnmetConfigs.of(group), former == null ? List.of() : UnmetConfigs.of(former));
-              }
-            });
+        .forEach((name, group) -> {
+          var former = before.queueGroups().get(name);
+          if (group.getRevision() > before.revision()) {
+            logNew(UnmetConfigs.of(group), former == null ? List.of() : UnmetConfigs.of(former));
+          }
+        });
   }
 
   private void logNew(List<Unmet> now, List<Unmet> known) {

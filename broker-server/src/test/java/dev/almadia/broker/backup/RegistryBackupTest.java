@@ -87,13 +87,12 @@ class RegistryBackupTest {
   private void awaitSaved(int schemas) {
     await()
         .ignoreExceptions()
-        .until(
-            () ->
-                RegistryObjects.read(
-                            store(), SavedCluster.read(store(), "", clusterId, 1, null), loss -> {})
-                        .totals()
-                        .schemas()
-                    == schemas);
+        .until(() ->
+            RegistryObjects.read(
+                        store(), SavedCluster.read(store(), "", clusterId, 1, null), loss -> {})
+                    .totals()
+                    .schemas()
+                == schemas);
   }
 
   private List<String> objects() {
@@ -160,12 +159,9 @@ class RegistryBackupTest {
       BrokerClusterTest.produce(channel, "t", 0, "v");
       await()
           .ignoreExceptions()
-          .until(
-              () ->
-                  SavedCluster.read(store(), "", clusterId, 1, null)
-                          .catalog(store())
-                          .getGroupsCount()
-                      == 1);
+          .until(() ->
+              SavedCluster.read(store(), "", clusterId, 1, null).catalog(store()).getGroupsCount()
+                  == 1);
     }
     try (TestCluster fresh = start("new", 1)) {
       String source = "cluster_id: '" + clusterId + "'";

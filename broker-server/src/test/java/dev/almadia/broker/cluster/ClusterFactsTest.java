@@ -46,17 +46,15 @@ class ClusterFactsTest {
                   .getTimeMs())
           .isBetween(before, System.currentTimeMillis());
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(brokers(cluster.channel(2)))
-                      .hasSize(3)
-                      .allSatisfy(
-                          broker -> {
-                            assertThat(broker.getFreeBytes()).isPositive();
-                            assertThat(broker.getDiskBytes()).isGreaterThan(broker.getFreeBytes());
-                            assertThat(broker.getLogBytes()).isGreaterThan(100_000);
-                            assertThat(broker.getLastHeardMs()).isGreaterThanOrEqualTo(before);
-                          }));
+          .untilAsserted(() ->
+              assertThat(brokers(cluster.channel(2)))
+                  .hasSize(3)
+                  .allSatisfy(broker -> {
+                    assertThat(broker.getFreeBytes()).isPositive();
+                    assertThat(broker.getDiskBytes()).isGreaterThan(broker.getFreeBytes());
+                    assertThat(broker.getLogBytes()).isGreaterThan(100_000);
+                    assertThat(broker.getLastHeardMs()).isGreaterThanOrEqualTo(before);
+                  }));
 
       cluster.kill(3);
       await().until(() -> !brokers(cluster.channel(2)).get(2).getReachable());
@@ -119,24 +117,23 @@ class ClusterFactsTest {
               .getOperation();
       ManagedChannel channel = cluster.channel(holders.get(1));
       await()
-          .untilAsserted(
-              () -> {
-                Partition moving = BrokerClusterTest.partition(channel, "orders", 0);
-                assertThat(moving.getTargetBrokerIdsList()).containsExactlyElementsOf(after);
-                assertThat(moving.getLeavingBrokerIdsList()).containsExactly(holders.get(2));
-                assertThat(moving.getReplicasList())
-                    .extracting(replica -> replica.getBrokerId())
-                    .containsExactly(1, 2, 3, 4);
-                Operation waiting =
-                    stub(channel)
-                        .listOperations(ListOperationsRequest.getDefaultInstance())
-                        .getOperations(0);
-                assertThat(waiting.getName()).isEqualTo(begun.getName());
-                assertThat(waiting.getRequestedBy()).contains("from 127.0.0.1");
-                assertThat(waiting.getTotalBytes()).isPositive();
-                assertThat(waiting.getEtaSeconds()).isEqualTo(-1);
-                assertThat(waiting.getMessage()).contains("broker " + outside);
-              });
+          .untilAsserted(() -> {
+            Partition moving = BrokerClusterTest.partition(channel, "orders", 0);
+            assertThat(moving.getTargetBrokerIdsList()).containsExactlyElementsOf(after);
+            assertThat(moving.getLeavingBrokerIdsList()).containsExactly(holders.get(2));
+            assertThat(moving.getReplicasList())
+                .extracting(replica -> replica.getBrokerId())
+                .containsExactly(1, 2, 3, 4);
+            Operation waiting =
+                stub(channel)
+                    .listOperations(ListOperationsRequest.getDefaultInstance())
+                    .getOperations(0);
+            assertThat(waiting.getName()).isEqualTo(begun.getName());
+            assertThat(waiting.getRequestedBy()).contains("from 127.0.0.1");
+            assertThat(waiting.getTotalBytes()).isPositive();
+            assertThat(waiting.getEtaSeconds()).isEqualTo(-1);
+            assertThat(waiting.getMessage()).contains("broker " + outside);
+          });
       if (outside == 4) {
         cluster.join(4, Map.of());
       } else {

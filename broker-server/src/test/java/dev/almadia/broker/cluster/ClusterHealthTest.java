@@ -37,17 +37,15 @@ class ClusterHealthTest {
       GetClusterHealthRequest request =
           GetClusterHealthRequest.newBuilder().setAllChecks(true).build();
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(service.getClusterHealth(request).getFindingsList())
-                      .extracting(one -> one.getCode() + " " + one.getResource())
-                      .contains("DISK_LOW brokers/2"));
+          .untilAsserted(() ->
+              assertThat(service.getClusterHealth(request).getFindingsList())
+                  .extracting(one -> one.getCode() + " " + one.getResource())
+                  .contains("DISK_LOW brokers/2"));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(service.getClusterHealth(request).getWarningsList())
-                      .extracting(Finding::getCode)
-                      .contains("ZONES_UNEVEN"));
+          .untilAsserted(() ->
+              assertThat(service.getClusterHealth(request).getWarningsList())
+                  .extracting(Finding::getCode)
+                  .contains("ZONES_UNEVEN"));
     }
   }
 }

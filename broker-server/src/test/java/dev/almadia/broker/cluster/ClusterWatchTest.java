@@ -108,13 +108,10 @@ class ClusterWatchTest {
     void await(String type, String resource) {
       Waits.await()
           .alias(type + " " + resource)
-          .until(
-              () ->
-                  events.stream()
-                      .anyMatch(
-                          event ->
-                              event.getType().equals(type)
-                                  && event.getResource().equals(resource)));
+          .until(() ->
+              events.stream()
+                  .anyMatch(event ->
+                      event.getType().equals(type) && event.getResource().equals(resource)));
     }
 
     @Override

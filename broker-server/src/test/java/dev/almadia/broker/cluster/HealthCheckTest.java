@@ -31,11 +31,10 @@ class HealthCheckTest {
       assertThat(findings(broker, 0)).isEmpty();
       assertThat(findings(broker, 17 << 20))
           .singleElement()
-          .satisfies(
-              one -> {
-                assertThat(one.getResource()).contains("orders");
-                assertThat(one.getHint()).contains("almadia cluster upgrade");
-              });
+          .satisfies(one -> {
+            assertThat(one.getResource()).contains("orders");
+            assertThat(one.getHint()).contains("almadia cluster upgrade");
+          });
     }
   }
 

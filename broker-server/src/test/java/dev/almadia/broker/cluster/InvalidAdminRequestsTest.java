@@ -119,13 +119,12 @@ class InvalidAdminRequestsTest {
 
       cluster.kill(3);
       await()
-          .untilAsserted(
-              () ->
-                  assertRefused(
-                      ErrorReason.ERROR_REASON_QUORUM_AT_RISK,
-                      () -> decommission(stub, 1),
-                      "Broker 1 cannot be decommissioned: it votes on metadata",
-                      "bring back [3]"));
+          .untilAsserted(() ->
+              assertRefused(
+                  ErrorReason.ERROR_REASON_QUORUM_AT_RISK,
+                  () -> decommission(stub, 1),
+                  "Broker 1 cannot be decommissioned: it votes on metadata",
+                  "bring back [3]"));
       assertThat(
               stub(cluster.channel(2))
                   .listBrokers(ListBrokersRequest.getDefaultInstance())
@@ -218,24 +217,22 @@ class InvalidAdminRequestsTest {
       cluster.createTopic("orders", 4);
       var begun = decommission(stub(cluster.channel(2)), 4);
       await()
-          .until(
-              () ->
-                  stub(cluster.channel(1))
-                          .listBrokers(ListBrokersRequest.getDefaultInstance())
-                          .getBrokersCount()
-                      == 3);
+          .until(() ->
+              stub(cluster.channel(1))
+                      .listBrokers(ListBrokersRequest.getDefaultInstance())
+                      .getBrokersCount()
+                  == 3);
       assertThat(begun.getOperation().getKind()).isEqualTo("decommission");
       cluster.stop(4);
 
       cluster.join(4, Map.of());
       await()
-          .untilAsserted(
-              () ->
-                  assertRefused(
-                      ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED,
-                      () -> topicNames(cluster.channel(4)),
-                      "Broker 4 was decommissioned, or given up as lost, with the data directory",
-                      "empty"));
+          .untilAsserted(() ->
+              assertRefused(
+                  ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED,
+                  () -> topicNames(cluster.channel(4)),
+                  "Broker 4 was decommissioned, or given up as lost, with the data directory",
+                  "empty"));
       assertThat(cluster.broker(4).isReady()).isFalse();
       assertThat(
               stub(cluster.channel(1))
@@ -259,13 +256,12 @@ class InvalidAdminRequestsTest {
         NettyChannelBuilder.forAddress("127.0.0.1", broker.publicPort()).usePlaintext().build();
     try {
       await()
-          .untilAsserted(
-              () -> {
-                BrokerError error = errorOf(() -> topicNames(channel));
-                assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_BROKER_STARTING);
-                assertThat(error.metadata()).containsEntry("problem", Statuses.nameOf(problem));
-                assertThat(error.message()).contains(words).doesNotContain("\n");
-              });
+          .untilAsserted(() -> {
+            BrokerError error = errorOf(() -> topicNames(channel));
+            assertThat(error.reason()).isEqualTo(ErrorReason.ERROR_REASON_BROKER_STARTING);
+            assertThat(error.metadata()).containsEntry("problem", Statuses.nameOf(problem));
+            assertThat(error.message()).contains(words).doesNotContain("\n");
+          });
       assertThat(broker.isReady()).isFalse();
       // It goes on trying, several times a second, and goes on saying the same.
       for (int i = 0; i < 300; i++) {

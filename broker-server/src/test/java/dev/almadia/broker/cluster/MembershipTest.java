@@ -183,21 +183,18 @@ class MembershipTest {
       cluster.awaitSettled();
       assertThat(brokers(cluster.channel(1)).get(1).getLeaders()).isZero();
 
-      assertThatThrownBy(
-              () ->
-                  stub(cluster.channel(3))
-                      .drainBroker(DrainBrokerRequest.newBuilder().setBrokerId(3).build()))
+      assertThatThrownBy(() ->
+              stub(cluster.channel(3))
+                  .drainBroker(DrainBrokerRequest.newBuilder().setBrokerId(3).build()))
           .hasMessageContaining("FAILED_PRECONDITION");
-      assertThatThrownBy(
-              () ->
-                  stub(cluster.channel(3))
-                      .decommissionBroker(
-                          DecommissionBrokerRequest.newBuilder().setBrokerId(3).build()))
+      assertThatThrownBy(() ->
+              stub(cluster.channel(3))
+                  .decommissionBroker(
+                      DecommissionBrokerRequest.newBuilder().setBrokerId(3).build()))
           .hasMessageContaining("FAILED_PRECONDITION");
-      assertThatThrownBy(
-              () ->
-                  stub(cluster.channel(3))
-                      .drainBroker(DrainBrokerRequest.newBuilder().setBrokerId(9).build()))
+      assertThatThrownBy(() ->
+              stub(cluster.channel(3))
+                  .drainBroker(DrainBrokerRequest.newBuilder().setBrokerId(9).build()))
           .hasMessageContaining("NOT_FOUND");
 
       var unused =

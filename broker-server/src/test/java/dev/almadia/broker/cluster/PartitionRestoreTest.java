@@ -176,10 +176,9 @@ class PartitionRestoreTest {
     cluster.kill(3);
     cluster.wipe(3);
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> restore(false))
-                    .hasMessageContaining("unsafe-recover --lost 3"));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> restore(false))
+                .hasMessageContaining("unsafe-recover --lost 3"));
     var recover = UnsafeRecoverRequest.newBuilder().addLostBrokerIds(3);
     UnsafeRecoverResponse plan =
         await()
@@ -196,18 +195,16 @@ class PartitionRestoreTest {
     assertThat(BrokerClusterTest.awaitEnd(channel, done.getOperation()).getState())
         .isEqualTo(OperationState.OPERATION_STATE_DONE);
     await()
-        .until(
-            () ->
-                cluster.running().stream()
-                    .allMatch(
-                        id ->
-                            cluster
-                                .runningBroker(id)
-                                .image()
-                                .topics()
-                                .get(TOPIC)
-                                .config()
-                                .hasRestoredFrom()));
+        .until(() ->
+            cluster.running().stream()
+                .allMatch(id ->
+                    cluster
+                        .runningBroker(id)
+                        .image()
+                        .topics()
+                        .get(TOPIC)
+                        .config()
+                        .hasRestoredFrom()));
     assertThatThrownBy(() -> restore(false))
         .hasMessageContaining("may have more than the object store");
   }
@@ -247,14 +244,11 @@ class PartitionRestoreTest {
     MetadataCommand giveUp = LostPartitions.giveUp(2);
     await()
         .ignoreExceptions()
-        .until(
-            () ->
-                cluster.running().stream()
-                    .map(cluster::runningBroker)
-                    .filter(
-                        broker -> broker.raft().view(0) != null && broker.raft().view(0).leads())
-                    .anyMatch(
-                        broker -> !broker.proposeMetadata(giveUp).join().outcome().isRefused()));
+        .until(() ->
+            cluster.running().stream()
+                .map(cluster::runningBroker)
+                .filter(broker -> broker.raft().view(0) != null && broker.raft().view(0).leads())
+                .anyMatch(broker -> !broker.proposeMetadata(giveUp).join().outcome().isRefused()));
     cluster.awaitReady();
 
     RestorePartitionResponse planned =
@@ -301,24 +295,23 @@ class PartitionRestoreTest {
     Bucket bucket = cluster.runningBroker(1).partitions().segments().bucket();
     await()
         .ignoreExceptions()
-        .until(
-            () ->
-                bucket
-                    .call(
-                        Lane.UPKEEP,
-                        store -> {
-                          Catalog catalog =
-                              SavedCluster.read(store, "topic", keys.clusterId(), 1, null)
-                                  .catalog(store);
-                          return catalog.getTopics(0).getGroupIds(0) == raftGroupId
-                              && catalog.getQueueGroupsCount() == 1
-                              && catalog.getQueueGroups(0).getQueues(0).getStarts(0).getOffset()
-                                  == queueOffset
-                              && TieringRules.restoredEnd(
-                                      Backups.manifest(store, keys, raftGroupId, "").list())
-                                  == endOffset;
-                        })
-                    .get());
+        .until(() ->
+            bucket
+                .call(
+                    Lane.UPKEEP,
+                    store -> {
+                      Catalog catalog =
+                          SavedCluster.read(store, "topic", keys.clusterId(), 1, null)
+                              .catalog(store);
+                      return catalog.getTopics(0).getGroupIds(0) == raftGroupId
+                          && catalog.getQueueGroupsCount() == 1
+                          && catalog.getQueueGroups(0).getQueues(0).getStarts(0).getOffset()
+                              == queueOffset
+                          && TieringRules.restoredEnd(
+                                  Backups.manifest(store, keys, raftGroupId, "").list())
+                              == endOffset;
+                    })
+                .get());
   }
 
   private void setLag(long lagMs) {
@@ -327,19 +320,11 @@ class PartitionRestoreTest {
     update.getUpdateMaskBuilder().addPaths("config.tiering_lag_ms");
     long lagNow = topics().updateTopic(update.build()).getTopic().getConfig().getTieringLagMs();
     await()
-        .until(
-            () ->
-                cluster.running().stream()
-                    .allMatch(
-                        id ->
-                            cluster
-                                    .runningBroker(id)
-                                    .image()
-                                    .topics()
-                                    .get(TOPIC)
-                                    .config()
-                                    .getTieringLagMs()
-                                == lagNow));
+        .until(() ->
+            cluster.running().stream()
+                .allMatch(id ->
+                    cluster.runningBroker(id).image().topics().get(TOPIC).config().getTieringLagMs()
+                        == lagNow));
   }
 
   private RestorePartitionResponse restore(boolean validateOnly) {

@@ -57,11 +57,10 @@ class UnsafeRecoveryTest {
           .extracting(RecoverPlan::getTopic)
           .containsExactly("", "orders", "orders");
       assertThat(plan.getPartitionsList())
-          .allSatisfy(
-              one -> {
-                assertThat(one.getSurvivorBrokerId()).isEqualTo(3);
-                assertThat(one.getLoss()).contains("[1, 2]").doesNotContain("\n");
-              });
+          .allSatisfy(one -> {
+            assertThat(one.getSurvivorBrokerId()).isEqualTo(3);
+            assertThat(one.getLoss()).contains("[1, 2]").doesNotContain("\n");
+          });
       assertThat(plan.getPartitions(1).getKeptEndOffset()).isEqualTo(10);
       assertRefused(
           ErrorReason.ERROR_REASON_CONFIRMATION_NEEDED, () -> recover(left, "lose-1-2-else", 1, 2));
@@ -75,34 +74,29 @@ class UnsafeRecoveryTest {
       assertThat(produce(left, "orders", 0, "alone")).isEqualTo(10);
       assertThat(fetch(left, "orders", 1)).hasSize(10).contains("v1", "v19");
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          stub(left)
-                              .getCluster(GetClusterRequest.getDefaultInstance())
-                              .getForcedList())
-                      .extracting(ForcedLine::getMessage)
-                      .anyMatch(text -> text.contains("brokers [1, 2] are given up"))
-                      .anyMatch(text -> text.contains("2 of 2 partitions were forced")));
+          .untilAsserted(() ->
+              assertThat(
+                      stub(left).getCluster(GetClusterRequest.getDefaultInstance()).getForcedList())
+                  .extracting(ForcedLine::getMessage)
+                  .anyMatch(text -> text.contains("brokers [1, 2] are given up"))
+                  .anyMatch(text -> text.contains("2 of 2 partitions were forced")));
       // For a few seconds, health still reports what the lost brokers said during their start.
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          stub(left)
-                              .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
-                              .getFindingsList())
-                      .filteredOn(finding -> finding.getCode().equals("BROKER_UNREACHABLE"))
-                      .hasSize(2)
-                      .allMatch(finding -> finding.getHint().contains("an empty data directory")));
+          .untilAsserted(() ->
+              assertThat(
+                      stub(left)
+                          .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+                          .getFindingsList())
+                  .filteredOn(finding -> finding.getCode().equals("BROKER_UNREACHABLE"))
+                  .hasSize(2)
+                  .allMatch(finding -> finding.getHint().contains("an empty data directory")));
 
       cluster.start(1);
       await()
-          .untilAsserted(
-              () ->
-                  assertRefused(
-                      ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED,
-                      () -> BrokerClusterTest.topicNames(cluster.channel(1))));
+          .untilAsserted(() ->
+              assertRefused(
+                  ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED,
+                  () -> BrokerClusterTest.topicNames(cluster.channel(1))));
       cluster.kill(1);
       cluster.wipe(1);
       cluster.wipe(2);
@@ -182,11 +176,10 @@ class UnsafeRecoveryTest {
       cluster.kill(2);
       cluster.kill(3);
       await()
-          .untilAsserted(
-              () -> {
-                BrokerError error = errorOf(() -> plan(cluster.channel(1), 2));
-                assertThat(error.message()).contains("Broker 3 does not answer", "name it as lost");
-              });
+          .untilAsserted(() -> {
+            BrokerError error = errorOf(() -> plan(cluster.channel(1), 2));
+            assertThat(error.message()).contains("Broker 3 does not answer", "name it as lost");
+          });
     }
   }
 

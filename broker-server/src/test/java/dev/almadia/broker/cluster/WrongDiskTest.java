@@ -53,16 +53,14 @@ class WrongDiskTest {
       restartOn(cluster, "empty again");
       for (int asked : List.of(1, 2, 3)) {
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(findings(cluster, asked))
-                        .anySatisfy(
-                            finding -> {
-                              assertThat(finding.getCode()).isEqualTo("DISK_MISSING");
-                              assertThat(finding.getMessage())
-                                  .contains("broker 3", "partition 0 of single");
-                              assertThat(finding.getHint()).contains("unsafe-recover --lost 3");
-                            }));
+            .untilAsserted(() ->
+                assertThat(findings(cluster, asked))
+                    .anySatisfy(finding -> {
+                      assertThat(finding.getCode()).isEqualTo("DISK_MISSING");
+                      assertThat(finding.getMessage())
+                          .contains("broker 3", "partition 0 of single");
+                      assertThat(finding.getHint()).contains("unsafe-recover --lost 3");
+                    }));
       }
       assertThat(cluster.broker(3).isReady()).isFalse();
 
@@ -86,10 +84,9 @@ class WrongDiskTest {
       Broker replaced = cluster.startOutsider(cluster.settings(3));
       try {
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(findings(cluster, 1))
-                        .anyMatch(one -> one.getHint().contains("stop the replaced machine")));
+            .untilAsserted(() ->
+                assertThat(findings(cluster, 1))
+                    .anyMatch(one -> one.getHint().contains("stop the replaced machine")));
         cluster.join(3, successor);
 
         cluster.awaitReady();

@@ -421,14 +421,13 @@ class ConfigLoaderTest {
             Map.of("jwt-issuer", "http://login.test"), "so jwt-keys must be set",
             Map.of("jwt-issuer", "i", "jwt-keys", "http://localhost.test/keys"),
                 "neither a file nor an https URL")
-        .forEach(
-            (security, message) -> {
-              Map<String, String> settings = new HashMap<>(security);
-              settings.putAll(
-                  Map.of("broker-id", "1", "data", "d", "initial-brokers", "1=127.0.0.1:9401"));
-              assertThatThrownBy(() -> ConfigLoader.load(null, settings, Map.of()))
-                  .hasMessageContaining(message);
-            });
+        .forEach((security, message) -> {
+          Map<String, String> settings = new HashMap<>(security);
+          settings.putAll(
+              Map.of("broker-id", "1", "data", "d", "initial-brokers", "1=127.0.0.1:9401"));
+          assertThatThrownBy(() -> ConfigLoader.load(null, settings, Map.of()))
+              .hasMessageContaining(message);
+        });
   }
 
   @Test

@@ -144,14 +144,13 @@ class ConsumeFailoverTest {
     orderly.addAll(present);
 
     await()
-        .untilAsserted(
-            () -> {
-              present.forEach(GroupStream::work);
-              Set<String> seen = new HashSet<>();
-              orderly.forEach(member -> seen.addAll(member.processed()));
-              broken.forEach(member -> seen.addAll(member.processed()));
-              assertThat(seen).containsExactlyInAnyOrderElementsOf(written);
-            });
+        .untilAsserted(() -> {
+          present.forEach(GroupStream::work);
+          Set<String> seen = new HashSet<>();
+          orderly.forEach(member -> seen.addAll(member.processed()));
+          broken.forEach(member -> seen.addAll(member.processed()));
+          assertThat(seen).containsExactlyInAnyOrderElementsOf(written);
+        });
     assertThat(orderly.stream().flatMap(member -> member.processed().stream()))
         .doesNotHaveDuplicates();
   }

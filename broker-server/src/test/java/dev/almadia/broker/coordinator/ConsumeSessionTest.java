@@ -308,13 +308,12 @@ class ConsumeSessionTest {
     member.credit(PLENTY, PLENTY);
     long id = give(0, 0);
     await()
-        .until(
-            () ->
-                reported(id)
-                    .filter(one -> one.getReason() == WaitReason.WAIT_REASON_NOT_READ)
-                    // Ten records fit into the client's window, so they block only for a moment.
-                    .filter(one -> one.getNextOffset() > 10)
-                    .isPresent());
+        .until(() ->
+            reported(id)
+                .filter(one -> one.getReason() == WaitReason.WAIT_REASON_NOT_READ)
+                // Ten records fit into the client's window, so they block only for a moment.
+                .filter(one -> one.getNextOffset() > 10)
+                .isPresent());
     assertThat(reported(id).orElseThrow().getNextOffset()).isBetween(1L, 100L);
   }
 

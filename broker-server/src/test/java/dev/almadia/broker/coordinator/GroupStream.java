@@ -131,10 +131,9 @@ public final class GroupStream implements ClientResponseObserver<ConsumeRequest,
   /** Asks for a commit; returns its id. */
   long askCommit(Map<Long, Long> offsets) {
     ConsumeCommit.Builder commit = ConsumeCommit.newBuilder().setCommitId(++lastCommitId);
-    offsets.forEach(
-        (sessionId, offset) ->
-            commit.addOffsets(
-                SessionOffset.newBuilder().setPartitionSessionId(sessionId).setNextOffset(offset)));
+    offsets.forEach((sessionId, offset) ->
+        commit.addOffsets(
+            SessionOffset.newBuilder().setPartitionSessionId(sessionId).setNextOffset(offset)));
     send(ConsumeRequest.newBuilder().setCommit(commit));
     return lastCommitId;
   }

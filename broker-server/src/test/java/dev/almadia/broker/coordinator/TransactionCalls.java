@@ -151,12 +151,11 @@ public record TransactionCalls(Channel channel) {
       FetchResponse fetched = consumer().fetch(request.build());
       fetched
           .getBatchesList()
-          .forEach(
-              batch ->
-                  batch
-                      .getRecords()
-                      .getRecordsList()
-                      .forEach(one -> values.add(one.getValue().toStringUtf8())));
+          .forEach(batch ->
+              batch
+                  .getRecords()
+                  .getRecordsList()
+                  .forEach(one -> values.add(one.getValue().toStringUtf8())));
       if (fetched.getNextOffset() == fetched.getHighWatermark()) {
         return values;
       }

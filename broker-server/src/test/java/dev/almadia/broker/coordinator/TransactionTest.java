@@ -310,10 +310,9 @@ class TransactionTest {
     long low = TransactionId.of(calls.get(tx).getTransactionId()).low();
     ByteString[] wide =
         IntStream.range(0, 1_001)
-            .mapToObj(
-                i ->
-                    new Receipt(low, 2_000 + i, StagedRange.newBuilder().setRecordCount(1).build())
-                        .encode())
+            .mapToObj(i ->
+                new Receipt(low, 2_000 + i, StagedRange.newBuilder().setRecordCount(1).build())
+                    .encode())
             .toArray(ByteString[]::new);
     assertRefused(
         "TRANSACTION_LIMIT",
@@ -328,9 +327,8 @@ class TransactionTest {
     cluster.createTopic("goes", 1);
     List<CommitTransactionRequest.Builder> commits =
         Stream.of(calls.begin(), calls.begin())
-            .map(
-                tx ->
-                    commitOf(tx, calls.stage(tx, "stays", 0, "a"), calls.stage(tx, "goes", 0, "b")))
+            .map(tx ->
+                commitOf(tx, calls.stage(tx, "stays", 0, "a"), calls.stage(tx, "goes", 0, "b")))
             .toList();
     calls.commit(commits.get(0));
 
@@ -446,16 +444,14 @@ class TransactionTest {
     calls.abort(handles.get(1));
     List<ConsumeCommit.Builder> commits =
         IntStream.range(0, 3)
-            .mapToObj(
-                i ->
-                    ConsumeCommit.newBuilder()
-                        .setTransaction(handles.get(i))
-                        .addReceipts(calls.stage(handles.get(i), "out", 0, "result " + i))
-                        .addOffsets(
-                            SessionOffset.newBuilder()
-                                .setPartitionSessionId(
-                                    stream.records().get(0).getPartitionSessionId())
-                                .setNextOffset(i + 1)))
+            .mapToObj(i ->
+                ConsumeCommit.newBuilder()
+                    .setTransaction(handles.get(i))
+                    .addReceipts(calls.stage(handles.get(i), "out", 0, "result " + i))
+                    .addOffsets(
+                        SessionOffset.newBuilder()
+                            .setPartitionSessionId(stream.records().get(0).getPartitionSessionId())
+                            .setNextOffset(i + 1)))
             .toList();
 
     commits.forEach(commit -> stream.send(ConsumeRequest.newBuilder().setCommit(commit)));

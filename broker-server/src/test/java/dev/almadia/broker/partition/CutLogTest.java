@@ -139,11 +139,10 @@ class CutLogTest {
       cluster.restart(late);
       RaftNode filled = cluster.broker(late).node();
       await()
-          .until(
-              () ->
-                  filled.view(group) != null
-                      && filled.view(group).logStartOffset() == 11
-                      && filled.view(group).commitIndex() == node.view(group).commitIndex());
+          .until(() ->
+              filled.view(group) != null
+                  && filled.view(group).logStartOffset() == 11
+                  && filled.view(group).commitIndex() == node.view(group).commitIndex());
       cluster.kill(leader);
       cluster.restart(leader);
       List<Integer> others = List.of(late, 6 - leader - late);
@@ -157,11 +156,10 @@ class CutLogTest {
       assertThat(send(cluster, late, 12).getFirstOffset()).isEqualTo(11);
       cluster.leaderOf("cut", 0).raft().transferLeadership(group, late);
       await()
-          .until(
-              () -> {
-                cluster.leaderOf("cut", 0).raft().transferLeadership(group, late);
-                return cluster.leaderOf("cut", 0).brokerId() == late;
-              });
+          .until(() -> {
+            cluster.leaderOf("cut", 0).raft().transferLeadership(group, late);
+            return cluster.leaderOf("cut", 0).brokerId() == late;
+          });
       assertDuplicate(cluster, leader, 1);
       assertDuplicate(cluster, leader, 12);
     }

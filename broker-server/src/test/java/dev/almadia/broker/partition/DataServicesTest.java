@@ -236,15 +236,12 @@ class DataServicesTest {
     for (int broker :
         List.of(cluster.leaderOf("poll", 0).brokerId(), cluster.otherThanLeader("poll", 0))) {
       CompletableFuture<FetchResponse> waiting =
-          CompletableFuture.supplyAsync(
-              () ->
-                  consumer(broker)
-                      .fetch(
-                          fetch(
-                                  "poll",
-                                  Position.newBuilder().setLatest(Latest.getDefaultInstance()))
-                              .setMaxWaitMs(LONG_POLL_MS)
-                              .build()));
+          CompletableFuture.supplyAsync(() ->
+              consumer(broker)
+                  .fetch(
+                      fetch("poll", Position.newBuilder().setLatest(Latest.getDefaultInstance()))
+                          .setMaxWaitMs(LONG_POLL_MS)
+                          .build()));
       await().until(() -> cluster.waitingAtLeader("poll", 0) > 0);
       assertThat(waiting).isNotDone();
 
@@ -390,17 +387,15 @@ class DataServicesTest {
                     .build());
 
     List<String> values = new ArrayList<>();
-    stream.forEachRemaining(
-        message ->
-            message
-                .getRecords()
-                .getBatchesList()
-                .forEach(
-                    batch ->
-                        batch
-                            .getRecords()
-                            .getRecordsList()
-                            .forEach(r -> values.add(r.getValue().toStringUtf8()))));
+    stream.forEachRemaining(message ->
+        message
+            .getRecords()
+            .getBatchesList()
+            .forEach(batch ->
+                batch
+                    .getRecords()
+                    .getRecordsList()
+                    .forEach(r -> values.add(r.getValue().toStringUtf8()))));
     assertThat(values).containsExactly("2", "3", "4");
   }
 

@@ -75,14 +75,13 @@ class FailoverTest {
       for (int broker = 1; broker <= 3; broker++) {
         int via = broker;
         unknowns.add(
-            CompletableFuture.supplyAsync(
-                () -> {
-                  Set<String> unknown = new TreeSet<>();
-                  for (int i = 0; i < 100; i++) {
-                    produce(cluster, via, "move", via + "-" + i, new TreeSet<>(), unknown);
-                  }
-                  return unknown;
-                }));
+            CompletableFuture.supplyAsync(() -> {
+              Set<String> unknown = new TreeSet<>();
+              for (int i = 0; i < 100; i++) {
+                produce(cluster, via, "move", via + "-" + i, new TreeSet<>(), unknown);
+              }
+              return unknown;
+            }));
       }
       for (int round = 0; round < 6; round++) {
         LiveBroker leader = cluster.leaderOf("move", 0);
@@ -283,27 +282,26 @@ class FailoverTest {
   /** Everything from the start to a value. */
   private static CompletableFuture<List<String>> follow(
       LiveCluster cluster, int via, String topic, String until) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          Iterator<SubscribeResponse> stream =
-              ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(via))
-                  .subscribe(
-                      SubscribeRequest.newBuilder()
-                          .setTopic(topic)
-                          .addPartitions(0)
-                          .setStart(Position.newBuilder().setOffset(0))
-                          .build());
-          List<String> values = new ArrayList<>();
-          while (!values.contains(until)) {
-            for (StoredBatch batch : stream.next().getRecords().getBatchesList()) {
-              assertThat(batch.getFirstOffset()).isEqualTo(values.size());
-              batch
-                  .getRecords()
-                  .getRecordsList()
-                  .forEach(record -> values.add(record.getValue().toStringUtf8()));
-            }
-          }
-          return values;
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      Iterator<SubscribeResponse> stream =
+          ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(via))
+              .subscribe(
+                  SubscribeRequest.newBuilder()
+                      .setTopic(topic)
+                      .addPartitions(0)
+                      .setStart(Position.newBuilder().setOffset(0))
+                      .build());
+      List<String> values = new ArrayList<>();
+      while (!values.contains(until)) {
+        for (StoredBatch batch : stream.next().getRecords().getBatchesList()) {
+          assertThat(batch.getFirstOffset()).isEqualTo(values.size());
+          batch
+              .getRecords()
+              .getRecordsList()
+              .forEach(record -> values.add(record.getValue().toStringUtf8()));
+        }
+      }
+      return values;
+    });
   }
 }

@@ -80,14 +80,13 @@ class LargeEntryReadTest {
                   .addAllStartOffsets(Collections.nCopies(partitions, 0L))
                   .addAllStopOffsets(Collections.nCopies(partitions, (long) RECORDS))
                   .build())
-          .forEachRemaining(
-              message -> {
-                int partition = message.getRecords().getPartition();
-                for (StoredBatch batch : message.getRecords().getBatchesList()) {
-                  assertThat(batch.getFirstOffset()).isEqualTo(nextOffsets[partition]);
-                  nextOffsets[partition] += batch.getRecords().getRecordsCount();
-                }
-              });
+          .forEachRemaining(message -> {
+            int partition = message.getRecords().getPartition();
+            for (StoredBatch batch : message.getRecords().getBatchesList()) {
+              assertThat(batch.getFirstOffset()).isEqualTo(nextOffsets[partition]);
+              nextOffsets[partition] += batch.getRecords().getRecordsCount();
+            }
+          });
 
       assertThat(nextOffsets).containsOnly(RECORDS);
       long bytes = (long) partitions * RECORDS * RECORD_BYTES;

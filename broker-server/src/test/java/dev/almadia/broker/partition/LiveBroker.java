@@ -203,9 +203,8 @@ final class LiveBroker implements BrokerContext {
                 Stream.concat(
                         services.definitions(this::consume, compaction).stream(),
                         services.forBrokers().stream()
-                            .map(
-                                service ->
-                                    ServerInterceptors.intercept(service, cluster.internalCalls)))
+                            .map(service ->
+                                ServerInterceptors.intercept(service, cluster.internalCalls)))
                     .toList(),
                 InsecureServerCredentials.create(),
                 loops);

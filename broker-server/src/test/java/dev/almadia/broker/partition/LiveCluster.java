@@ -89,14 +89,13 @@ public final class LiveCluster implements AutoCloseable {
       brokers.put(id, broker);
       channels.put(id, LiveBroker.channel(broker.port()));
     }
-    brokers.forEach(
-        (id, broker) -> {
-          for (int other : brokers.keySet()) {
-            if (other != id) {
-              broker.node().connected(other);
-            }
-          }
-        });
+    brokers.forEach((id, broker) -> {
+      for (int other : brokers.keySet()) {
+        if (other != id) {
+          broker.node().connected(other);
+        }
+      }
+    });
   }
 
   private LiveBroker start(int id) throws Exception {
@@ -189,10 +188,8 @@ public final class LiveCluster implements AutoCloseable {
       long group = groupOf(name, partition);
       leaderOf(name, partition);
       await()
-          .until(
-              () ->
-                  brokers.values().stream()
-                      .allMatch(broker -> knowsLeader(broker.node().view(group))));
+          .until(() ->
+              brokers.values().stream().allMatch(broker -> knowsLeader(broker.node().view(group))));
     }
   }
 

@@ -181,12 +181,10 @@ class PartitionMemoryTest {
       await().until(() -> memory.of(bound).heldBy("key:large"), expected::test);
       if (expected.test(0)) {
         await()
-            .until(
-                () ->
-                    !memory
-                        .checkGrowth(
-                            bound, "key:large", 800_000, ErrorReason.ERROR_REASON_THROTTLED)
-                        .isRefused());
+            .until(() ->
+                !memory
+                    .checkGrowth(bound, "key:large", 800_000, ErrorReason.ERROR_REASON_THROTTLED)
+                    .isRefused());
       }
     }
   }

@@ -92,11 +92,10 @@ class ProduceStreamTest {
           .containsExactlyElementsOf(
               IntStream.rangeClosed(1, 3)
                   .boxed()
-                  .flatMap(
-                      broker ->
-                          IntStream.range(0, 600)
-                              .filter(i -> i % 3 == first)
-                              .mapToObj(i -> broker + "-" + i))
+                  .flatMap(broker ->
+                      IntStream.range(0, 600)
+                          .filter(i -> i % 3 == first)
+                          .mapToObj(i -> broker + "-" + i))
                   .toList());
     }
   }
@@ -105,23 +104,22 @@ class ProduceStreamTest {
   void anOpenedStreamNamesTheLeaderOfEachPartition() {
     cluster.createTopic("led", 7);
     await()
-        .untilAsserted(
-            () -> {
-              Stream stream = new Stream(1, "led");
-              stream.out.onCompleted();
-              stream.awaitEnd();
+        .untilAsserted(() -> {
+          Stream stream = new Stream(1, "led");
+          stream.out.onCompleted();
+          stream.awaitEnd();
 
-              List<Integer> named = new ArrayList<>();
-              for (PartitionLeader leader : stream.received.get(0).getOpened().getLeadersList()) {
-                int id = leader.getBrokerId();
-                assertThat(leader.getEndpoint())
-                    .isEqualTo(cluster.image().brokers().get(id).endpoint());
-                assertThat(leader.getPartitionsList())
-                    .allMatch(partition -> cluster.leaderOf("led", partition).brokerId() == id);
-                named.addAll(leader.getPartitionsList());
-              }
-              assertThat(named).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5, 6);
-            });
+          List<Integer> named = new ArrayList<>();
+          for (PartitionLeader leader : stream.received.get(0).getOpened().getLeadersList()) {
+            int id = leader.getBrokerId();
+            assertThat(leader.getEndpoint())
+                .isEqualTo(cluster.image().brokers().get(id).endpoint());
+            assertThat(leader.getPartitionsList())
+                .allMatch(partition -> cluster.leaderOf("led", partition).brokerId() == id);
+            named.addAll(leader.getPartitionsList());
+          }
+          assertThat(named).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5, 6);
+        });
   }
 
   @Test
@@ -350,15 +348,14 @@ class ProduceStreamTest {
                     .setStop(Position.newBuilder().setLatest(Latest.getDefaultInstance()))
                     .build());
     Map<Integer, List<String>> logs = new TreeMap<>();
-    messages.forEachRemaining(
-        message -> {
-          for (StoredBatch batch : message.getRecords().getBatchesList()) {
-            List<String> log =
-                logs.computeIfAbsent(message.getRecords().getPartition(), p -> new ArrayList<>());
-            assertThat(batch.getFirstOffset()).isEqualTo(log.size());
-            batch.getRecords().getRecordsList().forEach(r -> log.add(r.getValue().toStringUtf8()));
-          }
-        });
+    messages.forEachRemaining(message -> {
+      for (StoredBatch batch : message.getRecords().getBatchesList()) {
+        List<String> log =
+            logs.computeIfAbsent(message.getRecords().getPartition(), p -> new ArrayList<>());
+        assertThat(batch.getFirstOffset()).isEqualTo(log.size());
+        batch.getRecords().getRecordsList().forEach(r -> log.add(r.getValue().toStringUtf8()));
+      }
+    });
     return logs;
   }
 

@@ -102,28 +102,25 @@ class RecordIdLogTest {
       cluster.restart(late);
       RaftNode filled = cluster.broker(late).node();
       await()
-          .until(
-              () ->
-                  filled.view(group) != null
-                      && filled.view(group).logStartOffset() == 11
-                      && filled.view(group).commitIndex() == node.view(group).commitIndex());
+          .until(() ->
+              filled.view(group) != null
+                  && filled.view(group).logStartOffset() == 11
+                  && filled.view(group).commitIndex() == node.view(group).commitIndex());
       cluster.kill(leader);
       cluster.restart(leader);
       await()
-          .until(
-              () -> {
-                cluster.leaderOf("ids", 0).raft().transferLeadership(group, late);
-                return cluster.leaderOf("ids", 0).brokerId() == late;
-              });
+          .until(() -> {
+            cluster.leaderOf("ids", 0).raft().transferLeadership(group, late);
+            return cluster.leaderOf("ids", 0).brokerId() == late;
+          });
       assertOne(send(cluster, leader, "i1"), DUPLICATE, 1);
       assertOne(send(cluster, late, "i10"), DUPLICATE, 10);
       assertOne(send(cluster, late, "i11"), APPLIED, 11);
       await()
-          .until(
-              () -> {
-                cluster.leaderOf("ids", 0).raft().transferLeadership(group, leader);
-                return cluster.leaderOf("ids", 0).brokerId() == leader;
-              });
+          .until(() -> {
+            cluster.leaderOf("ids", 0).raft().transferLeadership(group, leader);
+            return cluster.leaderOf("ids", 0).brokerId() == leader;
+          });
       assertOne(send(cluster, late, "i0"), DUPLICATE, 0);
       assertOne(send(cluster, late, "i11"), DUPLICATE, 11);
     }

@@ -141,10 +141,9 @@ class ReplicaReadsTest {
         }) {
       // Younger than the last answer of the leader, or with the own write in it.
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(DataServicesTest.values(fetch(follower, strict)))
-                      .containsExactly("a", "b"));
+          .untilAsserted(() ->
+              assertThat(DataServicesTest.values(fetch(follower, strict)))
+                  .containsExactly("a", "b"));
     }
     CompletableFuture<FetchResponse> waiting =
         CompletableFuture.supplyAsync(
@@ -164,13 +163,12 @@ class ReplicaReadsTest {
     cluster.broker(follower).freezeTime(true);
     awaitServedByFollower(300);
     CompletableFuture<FetchResponse> waiting =
-        CompletableFuture.supplyAsync(
-            () ->
-                fetch(
-                    follower,
-                    stale(0, 300)
-                        .setPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance()))
-                        .setMaxWaitMs(LONG_POLL_MS)));
+        CompletableFuture.supplyAsync(() ->
+            fetch(
+                follower,
+                stale(0, 300)
+                    .setPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance()))
+                    .setMaxWaitMs(LONG_POLL_MS)));
     await().until(() -> cluster.broker(follower).listenerCount(cluster.groupOf("near", 0)) > 0);
     cluster.broker(follower).freezeTime(false);
     cluster.setDeaf(follower);
@@ -206,17 +204,16 @@ class ReplicaReadsTest {
   void nothingIsMissingThatWasAcknowledgedLongerAgoThanTheAnswerSays() throws Exception {
     Map<Long, Long> acknowledgedNanos = new ConcurrentHashMap<>();
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              Random random = new Random(1);
-              for (int i = 0; i < 400; i++) {
-                acknowledgedNanos.put(produce("v" + i), System.nanoTime());
-                if (random.nextInt(20) == 0) {
-                  cluster.setDeaf(random.nextBoolean() ? follower : 0);
-                }
-              }
-              cluster.setDeaf(0);
-            });
+        CompletableFuture.runAsync(() -> {
+          Random random = new Random(1);
+          for (int i = 0; i < 400; i++) {
+            acknowledgedNanos.put(produce("v" + i), System.nanoTime());
+            if (random.nextInt(20) == 0) {
+              cluster.setDeaf(random.nextBoolean() ? follower : 0);
+            }
+          }
+          cluster.setDeaf(0);
+        });
     int near = 0;
     Random random = new Random(2);
     while (!writer.isDone() || near == 0) {
@@ -229,12 +226,11 @@ class ReplicaReadsTest {
                   .setPosition(Position.newBuilder().setLatest(Latest.getDefaultInstance())));
       long staleNanos = TimeUnit.MILLISECONDS.toNanos(answer.getStalenessMs());
       near += answer.getServedBy() == follower ? 1 : 0;
-      before.forEach(
-          (offset, atNanos) -> {
-            if (begunNanos - atNanos > staleNanos) {
-              assertThat(offset).isLessThan(answer.getHighWatermark());
-            }
-          });
+      before.forEach((offset, atNanos) -> {
+        if (begunNanos - atNanos > staleNanos) {
+          assertThat(offset).isLessThan(answer.getHighWatermark());
+        }
+      });
     }
     writer.get();
   }

@@ -136,10 +136,9 @@ class SharedPollsTest {
     var stub = ProducerServiceGrpc.newFutureStub(cluster.channelTo(1));
     Futures.allAsList(
             IntStream.range(0, WIDE)
-                .mapToObj(
-                    partition ->
-                        stub.produce(
-                            DataServicesTest.request(topic, partition, partition + "@" + round)))
+                .mapToObj(partition ->
+                    stub.produce(
+                        DataServicesTest.request(topic, partition, partition + "@" + round)))
                 .toList())
         .get();
   }

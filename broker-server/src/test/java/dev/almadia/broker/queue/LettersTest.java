@@ -143,12 +143,11 @@ class LettersTest {
   private static void forge(QueueCalls queue, int count) {
     Record.Builder letter = Record.newBuilder();
     Map.of("topic", queue.topic(), "partition", "7", "offset", "0", "group", queue.group())
-        .forEach(
-            (key, value) ->
-                letter
-                    .addHeadersBuilder()
-                    .setKey("__dlq.errors." + key)
-                    .setValue(ByteString.copyFromUtf8(value)));
+        .forEach((key, value) ->
+            letter
+                .addHeadersBuilder()
+                .setKey("__dlq.errors." + key)
+                .setValue(ByteString.copyFromUtf8(value)));
     var request = ProduceRequest.newBuilder().setTopic(queue.topic() + ".dead").setPartition(0);
     request
         .getBatchBuilder()
@@ -214,11 +213,10 @@ class LettersTest {
 
     var calls =
         IntStream.range(0, 9)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> redrive(at(1 + i % 3, "race"), some(queue, 1 + i / 3)),
-                        task -> new Thread(task).start()))
+            .mapToObj(i ->
+                CompletableFuture.supplyAsync(
+                    () -> redrive(at(1 + i % 3, "race"), some(queue, 1 + i / 3)),
+                    task -> new Thread(task).start()))
             .toList();
 
     assertThat(calls.stream().mapToInt(call -> call.join().getRedriven()).sum()).isEqualTo(3);

@@ -77,13 +77,12 @@ class OpenJobsTest {
 
     // A broker hears of each partition by itself, and meanwhile serves from those that it knows.
     await()
-        .until(
-            () -> {
-              queue.produce(0, "a", "a");
-              ReceiveResponse one = ask(at(2, "last"), "one", true);
-              assertThat(values(one.getRecordsList())).doesNotContain("poison");
-              return one.getEmptyReason() == QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY;
-            });
+        .until(() -> {
+          queue.produce(0, "a", "a");
+          ReceiveResponse one = ask(at(2, "last"), "one", true);
+          assertThat(values(one.getRecordsList())).doesNotContain("poison");
+          return one.getEmptyReason() == QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY;
+        });
     assertThat(values(ask(at(3, "last"), "two", true).getRecordsList())).containsExactly("a");
 
     LeasedRecord last = ask(at(2, "last"), "one", false).getRecords(0);
@@ -102,9 +101,8 @@ class OpenJobsTest {
         QueueServiceGrpc.newFutureStub(cluster.channel(2))
             .receive(queue.request().setWorker("one").setBusy(true).setMaxWaitMs(30_000).build());
     await()
-        .until(
-            () ->
-                info(queue).getWorkersList().stream().anyMatch(one -> one.getName().equals("one")));
+        .until(() ->
+            info(queue).getWorkersList().stream().anyMatch(one -> one.getName().equals("one")));
 
     queue.settle(second, SETTLE_ACTION_RELEASE);
 
@@ -129,14 +127,8 @@ class OpenJobsTest {
 
     assertThat(first.getJobsList()).extracting(OpenJob::getOffset).containsExactly(0L);
     assertThat(rest.getJobsList())
-        .extracting(
-            job ->
-                job.getPartition()
-                    + " "
-                    + job.getState()
-                    + " "
-                    + job.getHolder()
-                    + job.getLastError())
+        .extracting(job ->
+            job.getPartition() + " " + job.getState() + " " + job.getHolder() + job.getLastError())
         .containsExactly("0 JOB_STATE_DELAYED no good", "2 JOB_STATE_LEASED host-1");
     assertThat(rest.getNextPageToken()).isEmpty();
     assertThatThrownBy(() -> queue.stub().listJobs(jobs(queue).setPageToken("3:0").build()))
@@ -191,14 +183,8 @@ class OpenJobsTest {
     assertThat(info.getRates().getDelivered()).isEqualTo(2 * info.getRates().getAccepted());
     assertThat(
             IntStream.rangeClosed(1, 3)
-                .mapToObj(
-                    broker ->
-                        cluster
-                            .runningBroker(broker)
-                            .measurements()
-                            .traffic()
-                            .byTopic()
-                            .get("shown"))
+                .mapToObj(broker ->
+                    cluster.runningBroker(broker).measurements().traffic().byTopic().get("shown"))
                 .mapToLong(counts -> counts == null ? 0 : counts.recordsOut())
                 .sum())
         .isEqualTo(2);

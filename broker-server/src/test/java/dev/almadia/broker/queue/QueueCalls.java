@@ -85,18 +85,17 @@ record QueueCalls(Channel channel, String group, String topic) {
   List<LeasedRecord> take(int count) {
     List<LeasedRecord> taken = new ArrayList<>();
     await()
-        .until(
-            () -> {
-              taken.addAll(
-                  stub()
-                      .receive(
-                          request()
-                              .setMaxRecords(count - taken.size())
-                              .setMaxWaitMs(Waits.LONG_POLL_MS)
-                              .build())
-                      .getRecordsList());
-              return taken.size() == count;
-            });
+        .until(() -> {
+          taken.addAll(
+              stub()
+                  .receive(
+                      request()
+                          .setMaxRecords(count - taken.size())
+                          .setMaxWaitMs(Waits.LONG_POLL_MS)
+                          .build())
+                  .getRecordsList());
+          return taken.size() == count;
+        });
     return taken;
   }
 
@@ -116,13 +115,12 @@ record QueueCalls(Channel channel, String group, String topic) {
       List<LeasedRecord> records, SettleAction action, ByteString transaction) {
     SettleRequest.Builder request =
         SettleRequest.newBuilder().setGroup(group).setTopic(topic).setTransaction(transaction);
-    records.forEach(
-        record ->
-            request
-                .addSettlementsBuilder()
-                .setLease(record.getLease())
-                .setAction(action)
-                .setReason("no good"));
+    records.forEach(record ->
+        request
+            .addSettlementsBuilder()
+            .setLease(record.getLease())
+            .setAction(action)
+            .setReason("no good"));
     return stub().settle(request.build()).getResultsList();
   }
 

@@ -244,10 +244,9 @@ class QueueTest {
     queue.settle(queue.take(1).get(0), SETTLE_ACTION_ACCEPT);
 
     await()
-        .until(
-            () ->
-                served("how", "accepted").equals(List.of(1.0))
-                    && served("state", "backlog").equals(List.of(1.0)));
+        .until(() ->
+            served("how", "accepted").equals(List.of(1.0))
+                && served("state", "backlog").equals(List.of(1.0)));
     queue.topics().deleteTopic(DeleteTopicRequest.newBuilder().setTopic("metered").build());
     await().until(() -> served("state", "backlog").isEmpty());
   }
@@ -255,10 +254,9 @@ class QueueTest {
   private static List<Double> served(String label, String value) {
     return cluster.running().stream()
         .flatMap(id -> cluster.runningBroker(id).meters().getMeters().stream())
-        .filter(
-            meter ->
-                "metered".equals(meter.getId().getTag("group"))
-                    && value.equals(meter.getId().getTag(label)))
+        .filter(meter ->
+            "metered".equals(meter.getId().getTag("group"))
+                && value.equals(meter.getId().getTag(label)))
         .map(meter -> meter.measure().iterator().next().getValue())
         .toList();
   }

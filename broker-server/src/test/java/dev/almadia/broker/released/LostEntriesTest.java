@@ -41,11 +41,10 @@ class LostEntriesTest {
   private static Stream<ReleasedLog> withGaps(ReleasedLog log) {
     return LongStream.rangeClosed(1, ENTRIES)
         .boxed()
-        .flatMap(
-            first ->
-                Stream.of(
-                    LostEntries.in(log, index -> index == first),
-                    LostEntries.in(log, index -> index >= first && index < first + 4)));
+        .flatMap(first ->
+            Stream.of(
+                LostEntries.in(log, index -> index == first),
+                LostEntries.in(log, index -> index >= first && index < first + 4)));
   }
 
   private static PartitionMachine applied(ReleasedLog log) {
@@ -58,13 +57,12 @@ class LostEntriesTest {
   @MethodSource("logs")
   void aReplayAndARestartAgreeAfterAnyGap(ReleasedLog whole) {
     withGaps(whole)
-        .forEach(
-            log -> {
-              StateMachine restarted = ReleasedLog.newMachine(log.groupId());
-              restarted.restore(log.middleState());
-              log.entries().stream().skip(log.middle()).forEach(restarted::apply);
-              assertThat(ReleasedLog.hashOf(restarted)).isEqualTo(log.hash());
-            });
+        .forEach(log -> {
+          StateMachine restarted = ReleasedLog.newMachine(log.groupId());
+          restarted.restore(log.middleState());
+          log.entries().stream().skip(log.middle()).forEach(restarted::apply);
+          assertThat(ReleasedLog.hashOf(restarted)).isEqualTo(log.hash());
+        });
   }
 
   @Test
@@ -82,9 +80,8 @@ class LostEntriesTest {
     assertThat(hidden).isNotEmpty();
 
     withGaps(whole)
-        .forEach(
-            log ->
-                assertThat(offsetsOf(log, true)).isNotEmpty().doesNotContainAnyElementsOf(hidden));
+        .forEach(log ->
+            assertThat(offsetsOf(log, true)).isNotEmpty().doesNotContainAnyElementsOf(hidden));
   }
 
   private static List<Long> offsetsOf(ReleasedLog log, boolean isShown) {
@@ -93,10 +90,8 @@ class LostEntriesTest {
         .filter(entry -> entry.kind() == EntryKind.DATA)
         .map(entry -> StoredBatches.read(entry.payload()))
         .filter(KafkaBatches::isTransactional)
-        .filter(
-            batch ->
-                isShown
-                    == shows(table, KafkaBatches.first(batch).producerId(), batch.firstOffset()))
+        .filter(batch ->
+            isShown == shows(table, KafkaBatches.first(batch).producerId(), batch.firstOffset()))
         .map(StoredBatches.Stored::firstOffset)
         .toList();
   }

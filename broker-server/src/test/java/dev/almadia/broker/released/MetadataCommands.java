@@ -363,12 +363,11 @@ final class MetadataCommands {
       List<Integer> all = List.of(1, 2, 3, 4, 5, 6);
       known
           .partitions()
-          .forEach(
-              partition ->
-                  operation.addMoves(
-                      GroupTarget.newBuilder()
-                          .setGroupId(partition.raftGroupId())
-                          .addAllBrokerIds(all.subList(0, factor))));
+          .forEach(partition ->
+              operation.addMoves(
+                  GroupTarget.newBuilder()
+                      .setGroupId(partition.raftGroupId())
+                      .addAllBrokerIds(all.subList(0, factor))));
     }
     return operation;
   }

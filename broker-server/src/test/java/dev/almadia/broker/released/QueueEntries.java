@@ -80,11 +80,8 @@ final class QueueEntries {
     int offset = log.random.nextInt(OFFSETS - count);
     // No step rewrites a held record.
     if (held.stream()
-        .noneMatch(
-            row ->
-                row.queueId() == queueId
-                    && row.offset() >= offset
-                    && row.offset() < offset + count)) {
+        .noneMatch(row ->
+            row.queueId() == queueId && row.offset() >= offset && row.offset() < offset + count)) {
       addRun(step, offset, count);
     }
     return step;

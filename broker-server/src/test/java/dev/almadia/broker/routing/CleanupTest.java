@@ -16,10 +16,9 @@ class CleanupTest {
     CompletableFuture<String> step = new CompletableFuture<>();
     var cleaned =
         step.whenComplete(
-            Cleanup.of(
-                (answer, thrown) -> {
-                  throw new IllegalStateException("planted");
-                }));
+            Cleanup.of((answer, thrown) -> {
+              throw new IllegalStateException("planted");
+            }));
 
     defects.run(() -> step.completeExceptionally(new BrokerException(Retryable.metadataBehind())));
 

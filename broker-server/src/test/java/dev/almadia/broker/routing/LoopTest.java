@@ -78,10 +78,9 @@ class LoopTest {
 
   @Test
   void aThrownExceptionIsOneIncident() {
-    begin(
-        () -> {
-          throw defect;
-        });
+    begin(() -> {
+      throw defect;
+    });
 
     assertOneIncidentAndANextTurn();
   }
@@ -105,10 +104,9 @@ class LoopTest {
 
   @Test
   void aThrownViolationIsFatal() {
-    begin(
-        () -> {
-          throw violation;
-        });
+    begin(() -> {
+      throw violation;
+    });
 
     assertThat(timers.fatal).containsExactly(violation);
   }
@@ -125,10 +123,9 @@ class LoopTest {
   @Test
   void anyThrownErrorIsFatal() {
     Error error = new OutOfMemoryError("no direct memory");
-    begin(
-        () -> {
-          throw error;
-        });
+    begin(() -> {
+      throw error;
+    });
 
     assertThat(timers.fatal).containsExactly(error);
   }

@@ -106,10 +106,9 @@ class MetadataDutyTest {
 
   @Test
   void aThrownExceptionIsOneIncident() {
-    assertOneIncidentAndANextTurn(
-        () -> {
-          throw new IllegalStateException("a defect");
-        });
+    assertOneIncidentAndANextTurn(() -> {
+      throw new IllegalStateException("a defect");
+    });
   }
 
   @Test

@@ -35,10 +35,9 @@ class ReadPoolTest {
   @Test
   void anExceptionCountsOneIncident() {
     var result =
-        pool.supply(
-            () -> {
-              throw new IllegalStateException("planted");
-            });
+        pool.supply(() -> {
+          throw new IllegalStateException("planted");
+        });
 
     assertThat(errorOf(result)).isEqualTo(Errors.internal(7));
     assertThat(defects.count()).isOne();
@@ -53,10 +52,9 @@ class ReadPoolTest {
     for (Error error : errors) {
       var result =
           pool.newLane()
-              .supply(
-                  () -> {
-                    throw error;
-                  });
+              .supply(() -> {
+                throw error;
+              });
       assertThat(errorOf(result)).isEqualTo(Errors.internal(7));
     }
 
@@ -66,10 +64,9 @@ class ReadPoolTest {
   @Test
   void aFailureOfTheStoreIsNoIncident() {
     var result =
-        pool.supply(
-            () -> {
-              throw new StoreException(StoreException.Reason.IO, "planted");
-            });
+        pool.supply(() -> {
+          throw new StoreException(StoreException.Reason.IO, "planted");
+        });
 
     assertThat(errorOf(result)).isEqualTo(Errors.internal(7));
     assertThat(defects.count()).isZero();

@@ -95,11 +95,10 @@ class SharedBarrierTest {
       checks.add(
           barrier
               .await()
-              .thenAccept(
-                  outcome -> {
-                    assertThat(rounds.get(own)).isCompletedWithValue(outcome == PASSED);
-                    served.add(caller);
-                  }));
+              .thenAccept(outcome -> {
+                assertThat(rounds.get(own)).isCompletedWithValue(outcome == PASSED);
+                served.add(caller);
+              }));
       while (random.nextInt(3) == 0) {
         lastRound().complete(random.nextBoolean());
       }

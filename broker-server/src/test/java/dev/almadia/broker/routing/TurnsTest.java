@@ -52,11 +52,10 @@ class TurnsTest {
         IntStream.range(0, 4).mapToObj(number -> new CompletableFuture<String>()).toList();
     for (CompletableFuture<String> job : jobs) {
       var unused =
-          two.run(
-              () -> {
-                started.add(job);
-                return job;
-              });
+          two.run(() -> {
+            started.add(job);
+            return job;
+          });
     }
     runSteps();
     assertThat(started).isEqualTo(jobs.subList(0, 2));
@@ -100,10 +99,9 @@ class TurnsTest {
   @Test
   void anExceptionCountsOneIncident() {
     var failed =
-        turns.run(
-            () -> {
-              throw new IllegalStateException("planted");
-            });
+        turns.run(() -> {
+          throw new IllegalStateException("planted");
+        });
 
     runSteps();
 
@@ -117,10 +115,9 @@ class TurnsTest {
   void aViolationIsFatal() {
     var violation = new InvariantViolation("planted");
     var unused =
-        turns.run(
-            () -> {
-              throw violation;
-            });
+        turns.run(() -> {
+          throw violation;
+        });
 
     runSteps();
 
@@ -135,17 +132,14 @@ class TurnsTest {
       AtomicInteger running = new AtomicInteger();
       var others =
           IntStream.range(0, 1_000)
-              .mapToObj(
-                  number ->
-                      Async.startOn(
-                          threads,
-                          () ->
-                              shared.run(
-                                  () -> {
-                                    running.incrementAndGet();
-                                    return CompletableFuture.supplyAsync(
-                                        running::decrementAndGet, threads);
-                                  })))
+              .mapToObj(number ->
+                  Async.startOn(
+                      threads,
+                      () ->
+                          shared.run(() -> {
+                            running.incrementAndGet();
+                            return CompletableFuture.supplyAsync(running::decrementAndGet, threads);
+                          })))
               .toList();
 
       assertThat(Async.all(others).join()).containsOnly(0);

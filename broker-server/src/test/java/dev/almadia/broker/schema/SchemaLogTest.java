@@ -176,9 +176,8 @@ class SchemaLogTest {
               Map.entry("UpdateTopic", "topic { " + name + "} update_mask { paths: 'config' }"),
               Map.entry("DeleteTopic", name));
       GroupView before = cluster.runningBroker(1).raft().view(raftGroup(cluster));
-      refused.forEach(
-          (rpc, request) ->
-              assertThat(call(cluster, 1, rpc, request)).as(rpc).startsWith("INVALID_ARGUMENT"));
+      refused.forEach((rpc, request) ->
+          assertThat(call(cluster, 1, rpc, request)).as(rpc).startsWith("INVALID_ARGUMENT"));
       assertThat(cluster.runningBroker(1).raft().view(raftGroup(cluster)).lastIndex())
           .isEqualTo(before.lastIndex());
       assertThat(BrokerClusterTest.topicNames(cluster.channel(1))).isEmpty();
@@ -206,15 +205,14 @@ class SchemaLogTest {
       await().until(() -> topic(cluster, 1).partitions().get(0).replicas().size() == 3);
       await().until(() -> read(cluster, 3, "s").contains("FULL"));
       await()
-          .until(
-              () ->
-                  cluster
-                      .runningBroker(1)
-                      .meters()
-                      .get("almadia.shard.sleeping.groups")
-                      .gauges()
-                      .stream()
-                      .anyMatch(gauge -> gauge.value() > 0));
+          .until(() ->
+              cluster
+                  .runningBroker(1)
+                  .meters()
+                  .get("almadia.shard.sleeping.groups")
+                  .gauges()
+                  .stream()
+                  .anyMatch(gauge -> gauge.value() > 0));
     }
   }
 }

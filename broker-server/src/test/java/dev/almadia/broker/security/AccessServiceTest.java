@@ -224,9 +224,8 @@ class AccessServiceTest {
     BROKERS.forEach(id -> createTopic(withKey(id, token), "team." + id, false));
 
     assertThat(List.of(true, false))
-        .map(
-            validateOnly ->
-                errorOf(() -> createTopic(withKey(1, token), "team.4", validateOnly)).reason())
+        .map(validateOnly ->
+            errorOf(() -> createTopic(withKey(1, token), "team.4", validateOnly)).reason())
         .containsOnly(ErrorReason.ERROR_REASON_QUOTA_EXCEEDED);
 
     cluster.confirmed(
@@ -267,14 +266,13 @@ class AccessServiceTest {
       cluster.awaitSettled();
     }
     await()
-        .until(
-            () ->
-                admin(1).grantRole(grant("late", ACCESS_ROLE_VIEWER)).getUnconfirmedBrokerIdsCount()
-                        == 0
-                    && admin(1)
-                            .getSecurityReport(GetSecurityReportRequest.getDefaultInstance())
-                            .getUnreachableBrokerIdsCount()
-                        == 0);
+        .until(() ->
+            admin(1).grantRole(grant("late", ACCESS_ROLE_VIEWER)).getUnconfirmedBrokerIdsCount()
+                    == 0
+                && admin(1)
+                        .getSecurityReport(GetSecurityReportRequest.getDefaultInstance())
+                        .getUnreachableBrokerIdsCount()
+                    == 0);
   }
 
   /** Waits for a report that lacks exactly these brokers. One that answers late is left out too. */

@@ -75,9 +75,8 @@ class LetterRightsTest {
           .startsWith("ACCESS_DENIED");
     }
     await()
-        .until(
-            () ->
-                call(withBoth, "RedriveDeadLetters", GROUP + "all: true").contains("redriven: 1"));
+        .until(() ->
+            call(withBoth, "RedriveDeadLetters", GROUP + "all: true").contains("redriven: 1"));
 
     deny("added", "three", "GROUP", "mail.redrive");
     ok(admin, "Produce", "topic: 'dead' batch {records {records {}}}");
@@ -126,10 +125,9 @@ class LetterRightsTest {
 
     List<TextCall> atOnce =
         IntStream.range(0, 12)
-            .mapToObj(
-                i ->
-                    new TextCall(
-                        reader, "CreateQueueGroup", "group: 'mail-" + i + "' topics: 'shared'"))
+            .mapToObj(i ->
+                new TextCall(
+                    reader, "CreateQueueGroup", "group: 'mail-" + i + "' topics: 'shared'"))
             .toList();
 
     assertThat(atOnce.stream().map(TextCall::first).filter(answer -> answer.startsWith("OK")))

@@ -353,22 +353,20 @@ class RoleMatrixTest {
     writers.forEach(writer -> assertThat(writer.next()).contains("opened"));
     cluster
         .running()
-        .forEach(
-            id ->
-                readers.add(
-                    new TextCall(
-                        as("Rs", id),
-                        "Fetch",
-                        "topic: 's.t' position {offset: 1} max_wait_ms: 30000")));
+        .forEach(id ->
+            readers.add(
+                new TextCall(
+                    as("Rs", id),
+                    "Fetch",
+                    "topic: 's.t' position {offset: 1} max_wait_ms: 30000")));
 
     admin("RevokeRole", binding("Rs", "topic_patterns: 's.*'"));
     produce("s.t", "secret");
     admin("DeleteApiKey", "name: 'Ws'");
     writers.forEach(writer -> writer.send("batch {batch_id: 1 " + BATCH + "}"));
 
-    readers.forEach(
-        reader ->
-            assertThat(reader.until("secret")).contains("ACCESS_DENIED").doesNotContain("secret"));
+    readers.forEach(reader ->
+        assertThat(reader.until("secret")).contains("ACCESS_DENIED").doesNotContain("secret"));
     writers.forEach(writer -> assertThat(writer.next()).startsWith("UNAUTHENTICATED"));
     assertThat(new TransactionCalls(cluster.channel(1)).read("s.t", 0))
         .containsExactly("before", "secret");

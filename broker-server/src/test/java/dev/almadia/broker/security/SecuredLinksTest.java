@@ -82,13 +82,12 @@ class SecuredLinksTest {
     String reason = "Broker 3 uses the certificate of spiffe://almadia/broker/2";
     assertThat(ask(ofTwo, 2).getClusterId()).isNotEmpty();
     assertThatThrownBy(() -> ask(ofTwo, 3)).hasMessageContaining(reason);
-    assertThatThrownBy(
-            () ->
-                BrokerServiceGrpc.newBlockingStub(ofTwo)
-                    .registerBroker(
-                        RegisterBrokerRequest.newBuilder()
-                            .setBroker(BrokerRegistration.newBuilder().setBrokerId(3))
-                            .build()))
+    assertThatThrownBy(() ->
+            BrokerServiceGrpc.newBlockingStub(ofTwo)
+                .registerBroker(
+                    RegisterBrokerRequest.newBuilder()
+                        .setBroker(BrokerRegistration.newBuilder().setBrokerId(3))
+                        .build()))
         .hasMessageContaining(reason);
     var link = PeerServiceGrpc.newBlockingV2Stub(ofTwo).control();
     link.write(ControlRequest.newBuilder().setHello(PeerHello.newBuilder().setBrokerId(3)).build());
@@ -199,10 +198,9 @@ class SecuredLinksTest {
 
   private static void awaitRefusal(int brokerId, String message) {
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> BrokerClusterTest.topicNames(cluster.channel(brokerId)))
-                    .hasMessageContaining(message));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> BrokerClusterTest.topicNames(cluster.channel(brokerId)))
+                .hasMessageContaining(message));
   }
 
   @Test

@@ -260,28 +260,26 @@ public class BrokerClusterTest {
 
   public static void awaitHealthy(Channel channel) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        ClusterServiceGrpc.newBlockingStub(channel)
-                            .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
-                            .getFindingsList())
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(
+                    ClusterServiceGrpc.newBlockingStub(channel)
+                        .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+                        .getFindingsList())
+                .isEmpty());
   }
 
   public static void awaitEqual(Channel channel, String topic, int partition, long records) {
     await()
-        .untilAsserted(
-            () -> {
-              VerifyPartitionResponse verified =
-                  TopicServiceGrpc.newBlockingStub(channel)
-                      .verifyPartition(
-                          VerifyPartitionRequest.newBuilder()
-                              .setTopic(topic)
-                              .setPartition(partition)
-                              .build());
-              assertThat(verified.getEqual()).isTrue();
-              assertThat(verified.getRecords()).isEqualTo(records);
-            });
+        .untilAsserted(() -> {
+          VerifyPartitionResponse verified =
+              TopicServiceGrpc.newBlockingStub(channel)
+                  .verifyPartition(
+                      VerifyPartitionRequest.newBuilder()
+                          .setTopic(topic)
+                          .setPartition(partition)
+                          .build());
+          assertThat(verified.getEqual()).isTrue();
+          assertThat(verified.getRecords()).isEqualTo(records);
+        });
   }
 }

@@ -70,9 +70,8 @@ class BrokerDefectsTest {
     START_ON((broker, bug) -> Async.startOn(broker.segmentThread(), bug::future)),
     DETACH((broker, bug) -> Async.detach(bug.future())),
     OR_ELSE((broker, bug) -> Async.orElse(bug.future(), "")),
-    WORK_AFTER_THE_WAIT(
-        (broker, bug) ->
-            Async.waitAtMost(broker, Async.pause(broker, 0).thenApply(over -> bug.run()), 0, "")),
+    WORK_AFTER_THE_WAIT((broker, bug) ->
+        Async.waitAtMost(broker, Async.pause(broker, 0).thenApply(over -> bug.run()), 0, "")),
     ALL_BEHIND_A_REFUSAL(
         (broker, bug) -> Async.all(List.of(Async.refused(Errors.stopping(1)), bug.future()))),
     TIMER((broker, bug) -> broker.timers().execute(bug::run)),

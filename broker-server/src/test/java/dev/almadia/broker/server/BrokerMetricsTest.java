@@ -51,16 +51,15 @@ class BrokerMetricsTest {
 
       cluster.kill(3);
       await()
-          .untilAsserted(
-              () -> {
-                double replicated = sum(cluster, "partitions") / 2 - 3;
-                assertThat(sum(cluster, "partitions_without_leader") / 2).isEqualTo(1);
-                assertThat(sum(cluster, "partitions_led")).isEqualTo(replicated + 2);
-                assertThat(sum(cluster, "partitions_under_replicated")).isEqualTo(replicated);
-                assertThat(sum(cluster, "broker_reachable{peer=\"2\"}")).isEqualTo(2);
-                assertThat(sum(cluster, "broker_reachable{peer=\"3\"}")).isZero();
-                assertThat(sum(cluster, "metadata_has_leader")).isEqualTo(2);
-              });
+          .untilAsserted(() -> {
+            double replicated = sum(cluster, "partitions") / 2 - 3;
+            assertThat(sum(cluster, "partitions_without_leader") / 2).isEqualTo(1);
+            assertThat(sum(cluster, "partitions_led")).isEqualTo(replicated + 2);
+            assertThat(sum(cluster, "partitions_under_replicated")).isEqualTo(replicated);
+            assertThat(sum(cluster, "broker_reachable{peer=\"2\"}")).isEqualTo(2);
+            assertThat(sum(cluster, "broker_reachable{peer=\"3\"}")).isZero();
+            assertThat(sum(cluster, "metadata_has_leader")).isEqualTo(2);
+          });
       assertThat(sum(cluster, "leader_changes_total")).isPositive();
     }
   }

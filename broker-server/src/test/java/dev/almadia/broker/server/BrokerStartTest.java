@@ -230,10 +230,9 @@ class BrokerStartTest {
       try {
         // Its broker id belongs to one that is alive, so it can neither vote nor serve.
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(stranger.running().checkServing().error().metadata())
-                        .containsEntry("problem", "BROKER_ID_IN_USE"));
+            .untilAsserted(() ->
+                assertThat(stranger.running().checkServing().error().metadata())
+                    .containsEntry("problem", "BROKER_ID_IN_USE"));
         assertThat(stranger.isReady()).isFalse();
         assertThat(BrokerClusterTest.produce(cluster.channel(1), "t", 0, "x")).isZero();
       } finally {

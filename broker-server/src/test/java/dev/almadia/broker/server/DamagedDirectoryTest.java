@@ -125,11 +125,10 @@ class DamagedDirectoryTest {
       cluster.stop(3);
       wipeRound(3, "a shared record");
       await()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> cluster.start(3))
-                      .hasMessageContainingAll(
-                          "journal damaged", "partition 0 of one", "almadia repair --data"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> cluster.start(3))
+                  .hasMessageContainingAll(
+                      "journal damaged", "partition 0 of one", "almadia repair --data"));
       assertThat(repair(3).replicas())
           .extracting(RepairPlan.Replica::topic, RepairPlan.Replica::outcome)
           .containsExactly(
@@ -184,12 +183,11 @@ class DamagedDirectoryTest {
       int successor = 3 - metadataLeader(cluster).brokerId();
       cluster.start(3);
       await()
-          .until(
-              () -> {
-                RunningBroker leader = metadataLeader(cluster);
-                leader.raft().transferLeadership(MetadataImage.METADATA_GROUP, successor);
-                return leader.brokerId() == successor;
-              });
+          .until(() -> {
+            RunningBroker leader = metadataLeader(cluster);
+            leader.raft().transferLeadership(MetadataImage.METADATA_GROUP, successor);
+            return leader.brokerId() == successor;
+          });
 
       endMetadataLife(cluster);
 

@@ -72,13 +72,12 @@ class GracefulStopTest {
       List<Future<?>> callers = new ArrayList<>();
       for (Runnable kind : kinds) {
         callers.add(
-            threads.submit(
-                () -> {
-                  while (!isOver.get()) {
-                    kind.run();
-                    calls.incrementAndGet();
-                  }
-                }));
+            threads.submit(() -> {
+              while (!isOver.get()) {
+                kind.run();
+                calls.incrementAndGet();
+              }
+            }));
       }
       // Polls that wait for records that never come are under way too.
       callers.add(threads.submit(() -> poll(channel, PARTITIONS - 1)));

@@ -39,14 +39,13 @@ class NewerVersionTest {
   private static void awaitFinding(TestCluster cluster, int broker, String code, String... texts) {
     await()
         .alias("health names the version")
-        .untilAsserted(
-            () ->
-                assertThat(findings(cluster, broker))
-                    .filteredOn(finding -> finding.getCode().equals(code))
-                    .singleElement()
-                    .extracting(Finding::getMessage)
-                    .asString()
-                    .contains(texts));
+        .untilAsserted(() ->
+            assertThat(findings(cluster, broker))
+                .filteredOn(finding -> finding.getCode().equals(code))
+                .singleElement()
+                .extracting(Finding::getMessage)
+                .asString()
+                .contains(texts));
   }
 
   @Test

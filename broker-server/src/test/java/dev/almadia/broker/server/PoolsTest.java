@@ -29,9 +29,8 @@ class PoolsTest {
             "almadia-1-",
             new BrokerConfig.Threads(1, 1, 10),
             new SimpleMeterRegistry(),
-            new Defects(
-                (thread, thrown) ->
-                    failures.add(thread + " " + thrown.getClass().getSimpleName())))) {
+            new Defects((thread, thrown) ->
+                failures.add(thread + " " + thrown.getClass().getSimpleName())))) {
       pools.reads().execute(PoolsTest::runOutOfMemory);
       assertThat(failures.poll(HANG_MS, TimeUnit.MILLISECONDS))
           .isEqualTo("almadia-1-read-1 OutOfMemoryError");
@@ -73,10 +72,9 @@ class PoolsTest {
       var unused =
           pools
               .timers()
-              .submit(
-                  () -> {
-                    throw new IllegalStateException("x");
-                  });
+              .submit(() -> {
+                throw new IllegalStateException("x");
+              });
       pools.timers().submit(() -> {}).get(HANG_MS, TimeUnit.MILLISECONDS);
 
       assertThat(failures).isEmpty();

@@ -37,13 +37,12 @@ class SystemdStatusTest {
   void aFailedReportIsRepeatedAndADeliveredOneIsNot() {
     AtomicBoolean isFull = new AtomicBoolean(true);
     SystemdStatus retrying =
-        new SystemdStatus(
-            assignments -> {
-              if (isFull.getAndSet(false)) {
-                throw new IOException("full");
-              }
-              heard.addAll(assignments);
-            });
+        new SystemdStatus(assignments -> {
+          if (isFull.getAndSet(false)) {
+            throw new IOException("full");
+          }
+          heard.addAll(assignments);
+        });
 
     for (int turn = 0; turn < 3; turn++) {
       assertThat(retrying.turn(null)).isTrue();

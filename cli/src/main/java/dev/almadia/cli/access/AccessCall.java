@@ -75,15 +75,14 @@ final class AccessCall {
     return known.stream()
         .filter(value -> word(value).equalsIgnoreCase(typed.replace('_', '-')))
         .findFirst()
-        .orElseThrow(
-            () ->
-                CliException.usage(
-                    "'"
-                        + typed
-                        + "' is not a "
-                        + kind
-                        + "; use one of "
-                        + known.stream().map(AccessCall::word).collect(Collectors.joining(", "))));
+        .orElseThrow(() ->
+            CliException.usage(
+                "'"
+                    + typed
+                    + "' is not a "
+                    + kind
+                    + "; use one of "
+                    + known.stream().map(AccessCall::word).collect(Collectors.joining(", "))));
   }
 
   /** A table cell. Callers choose their own names, so control characters are removed. */

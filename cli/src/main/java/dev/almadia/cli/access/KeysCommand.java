@@ -231,11 +231,10 @@ public final class KeysCommand {
     public void run() {
       String password = remove ? "" : read();
       SetPasswordResponse done =
-          call.make(
-              access ->
-                  remove
-                      ? access.removePassword(bare(name))
-                      : access.setPassword(bare(name), password));
+          call.make(access ->
+              remove
+                  ? access.removePassword(bare(name))
+                  : access.setPassword(bare(name), password));
       if (!done.getChanged()) {
         throw new CliException(
             ExitCode.NOT_FOUND, "this user has no password; see: almadia keys list");

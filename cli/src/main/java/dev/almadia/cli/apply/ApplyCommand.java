@@ -62,7 +62,7 @@ public final class ApplyCommand extends ClientCommand {
   @Override
   public Integer call() {
     // Refuses contradicting options before anything is changed.
-    boolean unused = waiting.isWanted(console);
+    boolean _ = waiting.isWanted(console);
     Map<String, DeclaredTopic> declared = new TopicFiles(console).read(sources);
     try (AlmadiaClient client = global.connect()) {
       List<TopicChange> changes =

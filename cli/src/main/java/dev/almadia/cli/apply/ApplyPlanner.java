@@ -70,10 +70,9 @@ final class ApplyPlanner {
     if (!prune.isEmpty()) {
       warnOfUnlabelled(declared.values(), prune);
       existing.values().stream()
-          .filter(
-              topic ->
-                  !declared.containsKey(topic.getTopic())
-                      && TopicDocument.hasAll(topic.getLabelsMap(), prune))
+          .filter(topic ->
+              !declared.containsKey(topic.getTopic())
+                  && TopicDocument.hasAll(topic.getLabelsMap(), prune))
           .forEach(this::planDelete);
     }
     changes.sort(Comparator.comparing(TopicChange::action));
@@ -157,8 +156,7 @@ final class ApplyPlanner {
             new TopicChange(Action.UPDATE, current, after.build(), NO_LOSS, declared.sources()),
             declared);
     if (change.changesReplication()) {
-      var unused =
-          admin.changeReplicationFactor(change.replication().setValidateOnly(true).build());
+      var _ = admin.changeReplicationFactor(change.replication().setValidateOnly(true).build());
     }
     if (!change.differences().isEmpty()) {
       changes.add(change);

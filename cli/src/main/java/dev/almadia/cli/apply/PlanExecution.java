@@ -88,7 +88,7 @@ final class PlanExecution {
   private void apply(TopicChange change) {
     switch (change.action()) {
       case CREATE -> {
-        var unused =
+        var _ =
             admin.createTopic(
                 CreateTopicRequest.newBuilder()
                     .setTopic(change.after())
@@ -115,7 +115,7 @@ final class PlanExecution {
     }
     UpdateTopicRequest request = change.update();
     if (request.getUpdateMask().getPathsCount() > 0) {
-      var unused = admin.updateTopic(request);
+      var _ = admin.updateTopic(request);
       hasUpdated = true;
     } else if (!admin.getTopic(change.name()).getEtag().equals(request.getEtag())) {
       // ChangeReplicationFactor takes no etag.

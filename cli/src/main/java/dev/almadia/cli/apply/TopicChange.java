@@ -9,6 +9,7 @@ import dev.almadia.v1.SettingSources;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -129,7 +130,7 @@ record TopicChange(
         all.add(new Difference(TopicDocument.LABELS + "." + label, from, to));
       }
     }
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   private Difference difference(String key, Function<Topic, String> value) {

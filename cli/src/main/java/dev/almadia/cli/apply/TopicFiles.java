@@ -11,7 +11,6 @@ import dev.almadia.cli.topics.TopicDocument;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.TextReader;
 import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -96,8 +95,7 @@ final class TopicFiles {
   }
 
   private void readStream(String name, InputStream in) throws IOException {
-    // Java 17's FileInputStream.readNBytes seeks, which fails on a pipe. The wrapper only reads.
-    byte[] bytes = new DataInputStream(in).readNBytes(FILE_BYTES_MAX + 1);
+    byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
     problems.collect(() -> parse(new YamlFile(name, decode(name, bytes))));
   }
 

@@ -111,7 +111,7 @@ final class BenchCommitsCommand extends ClientCommand {
   private void fill(AlmadiaClient client, int partitions, long records) {
     Record record = Record.newBuilder().setValue(ByteString.copyFromUtf8("x")).build();
     for (int partition = 0; partition < partitions; partition++) {
-      var unused =
+      var _ =
           client.produce(
               ProduceRequest.newBuilder()
                   .setTopic(topic)
@@ -128,14 +128,13 @@ final class BenchCommitsCommand extends ClientCommand {
     long periodNanos = interval.toNanos();
     for (int group = 0; group < groups; group++) {
       Commits commits = new Commits(admin, group, partitions, rounds, acknowledged);
-      var unused =
+      var _ =
           pool.scheduleAtFixedRate(
               commits, periodNanos * group / groups, periodNanos, TimeUnit.NANOSECONDS);
     }
     TimeUnit.NANOSECONDS.sleep(periodNanos * rounds);
     pool.shutdown();
-    boolean unused =
-        pool.awaitTermination(global.timeoutOrDefault().toMillis(), TimeUnit.MILLISECONDS);
+    boolean _ = pool.awaitTermination(global.timeoutOrDefault().toMillis(), TimeUnit.MILLISECONDS);
     return (System.nanoTime() - startNanos) / 1e9;
   }
 
@@ -184,12 +183,11 @@ final class BenchCommitsCommand extends ClientCommand {
 
   private List<PartitionOffset> offsets(int partitions, long offset) {
     return IntStream.range(0, partitions)
-        .mapToObj(
-            partition ->
-                PartitionOffset.newBuilder()
-                    .setSource(TopicPartition.newBuilder().setTopic(topic).setPartition(partition))
-                    .setOffset(offset)
-                    .build())
+        .mapToObj(partition ->
+            PartitionOffset.newBuilder()
+                .setSource(TopicPartition.newBuilder().setTopic(topic).setPartition(partition))
+                .setOffset(offset)
+                .build())
         .toList();
   }
 

@@ -113,7 +113,7 @@ final class BenchDiskCommand extends ClientCommand {
         if (position + bytes > FILE_BYTES) {
           position = 0;
           if (grows) {
-            var unused = channel.truncate(0);
+            var _ = channel.truncate(0);
             channel.force(true);
           }
         }
@@ -140,7 +140,7 @@ final class BenchDiskCommand extends ClientCommand {
       throws IOException {
     ByteBuffer left = data.duplicate();
     while (left.hasRemaining()) {
-      int unused = channel.write(left, position + left.position());
+      int _ = channel.write(left, position + left.position());
     }
   }
 
@@ -152,7 +152,7 @@ final class BenchDiskCommand extends ClientCommand {
     item.addProperty("megabytesPerSecond", perSecond * bytes / 1e6);
     item.add("latencyMs", latencies.json());
     list.add(item);
-    var unused =
+    var _ =
         table.row(
             kind,
             Units.count((long) perSecond),

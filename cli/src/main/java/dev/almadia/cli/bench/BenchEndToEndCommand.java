@@ -89,7 +89,7 @@ final class BenchEndToEndCommand extends ClientCommand {
       throw CliException.usage("--record-bytes must be from " + MARK_BYTES + " to 1MiB");
     }
     try (AlmadiaClient client = global.connect()) {
-      int unused = topic.prepare(client);
+      int _ = topic.prepare(client);
       List<Stretch> ends = ends(client);
       CpuUsage processors = CpuUsage.of(client, global);
       LoadStats figures = new LoadStats(time, rate, false, System::nanoTime);
@@ -132,7 +132,7 @@ final class BenchEndToEndCommand extends ClientCommand {
         Pacer.awaitUntil(due);
         ByteBuffer.wrap(value).putLong(mark).putLong(due);
         Record record = Record.newBuilder().setValue(ByteString.copyFrom(value)).build();
-        var unused =
+        var _ =
             producer.send(record).whenComplete((place, error) -> acknowledged(due, error, figures));
       }
     } catch (AlmadiaException e) {
@@ -195,7 +195,7 @@ final class BenchEndToEndCommand extends ClientCommand {
     tree.addProperty("recordBytes", recordBytes);
     tree.addProperty("missing", missing);
     figures.addThroughput(tree, table, false);
-    var unused = table.row("acknowledged and not read", Units.count(missing));
+    var _ = table.row("acknowledged and not read", Units.count(missing));
     figures.addLatencies(tree, table);
     tree.add("acknowledgementMs", acknowledgements.json());
     acknowledgements.addTo(table, "acknowledgement");

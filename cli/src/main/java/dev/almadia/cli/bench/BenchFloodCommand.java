@@ -180,7 +180,7 @@ final class BenchFloodCommand extends ClientCommand {
     for (long i = 0; i < total; i++) {
       long due = startNanos + i * SECOND_NANOS / rate;
       Pacer.awaitUntil(due);
-      var unused = others.write(due, seen);
+      var _ = others.write(due, seen);
     }
   }
 

@@ -162,27 +162,25 @@ final class BenchGapCommand extends ClientCommand {
         continue;
       }
       Track track = tracks.get((int) (i % tracks.size()));
-      var unused =
+      var _ =
           client
               .produceOnce(request(track.partition, i), attempt)
-              .whenComplete(
-                  (answer, error) -> {
-                    inFlight.release();
-                    boolean isApplied =
-                        error == null
-                            && answer.getResultsCount() > 0
-                            && answer.getResults(0).getOutcome()
-                                == WriteOutcome.WRITE_OUTCOME_APPLIED;
-                    if (isApplied) {
-                      track.acknowledged(System.nanoTime());
-                    } else {
-                      failed.incrementAndGet();
-                    }
-                  });
+              .whenComplete((answer, error) -> {
+                inFlight.release();
+                boolean isApplied =
+                    error == null
+                        && answer.getResultsCount() > 0
+                        && answer.getResults(0).getOutcome() == WriteOutcome.WRITE_OUTCOME_APPLIED;
+                if (isApplied) {
+                  track.acknowledged(System.nanoTime());
+                } else {
+                  failed.incrementAndGet();
+                }
+              });
     }
     long nowNanos = System.nanoTime();
     tracks.forEach(track -> track.close(nowNanos));
-    boolean unused =
+    boolean _ =
         inFlight.tryAcquire(IN_FLIGHT_MAX, attempt.toMillis() + 1_000, TimeUnit.MILLISECONDS);
   }
 

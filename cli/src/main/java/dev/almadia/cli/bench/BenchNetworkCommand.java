@@ -83,7 +83,7 @@ final class BenchNetworkCommand extends ClientCommand {
     List<HostAndPort> address = HostAndPort.parseList(broker.getEndpoint());
     try (AlmadiaClient client = global.connect(address)) {
       Admin admin = client.admin();
-      double unused = call(admin, new Latencies(), WARM_PART);
+      double _ = call(admin, new Latencies(), WARM_PART);
       Latencies latencies = new Latencies();
       double seconds = call(admin, latencies, 1 - WARM_PART);
       double perSecond = latencies.count() / seconds;
@@ -107,7 +107,7 @@ final class BenchNetworkCommand extends ClientCommand {
     long spentNanos = 0;
     while (spentNanos < duration.toNanos() * part) {
       long begunNanos = System.nanoTime();
-      var unused = admin.serverInfo();
+      var _ = admin.serverInfo();
       latencies.addSince(begunNanos);
       spentNanos = System.nanoTime() - startNanos;
     }

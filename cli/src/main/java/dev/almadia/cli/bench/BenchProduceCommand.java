@@ -248,7 +248,7 @@ final class BenchProduceCommand extends ClientCommand {
           plan,
           figures,
           (turn, due) -> {
-            var unused =
+            var _ =
                 send(producer, plan, turn)
                     .whenComplete((ack, error) -> done(plan.unit(), due, error, figures));
           });
@@ -341,7 +341,7 @@ final class BenchProduceCommand extends ClientCommand {
     figures.addThroughput(tree, table, false);
     if (transactions.isOn()) {
       tree.addProperty("transactions", committed.get());
-      var unused = table.row("transactions", Units.count(committed.get()));
+      var _ = table.row("transactions", Units.count(committed.get()));
     }
     figures.addLatencies(tree, table);
     watch.addTo(tree, table);

@@ -164,7 +164,7 @@ final class CpuUsage {
     item.addProperty("client", client);
     item.add("brokers", brokers);
     tree.add("cpuMsPerMb", item);
-    var unused = table.row("client CPU ms/MB", String.format(Locale.ROOT, "%.2f", client));
+    var _ = table.row("client CPU ms/MB", String.format(Locale.ROOT, "%.2f", client));
     if (brokers.size() > 0) {
       var unusedToo =
           table.row(

@@ -83,7 +83,7 @@ final class Flooder implements AutoCloseable {
 
   private Stream open(int number) {
     Stream stream = new Stream(number);
-    var unused = ProducerServiceGrpc.newStub(channel).produceStream(stream);
+    var _ = ProducerServiceGrpc.newStub(channel).produceStream(stream);
     return stream;
   }
 

@@ -49,7 +49,7 @@ final class Latencies {
    */
   void addTo(Table table, String what) {
     for (double percent : SHOWN) {
-      var unused =
+      var _ =
           table.row(
               what + " " + name(percent) + " ms", String.format(Locale.ROOT, "%.2f", ms(percent)));
     }

@@ -109,7 +109,7 @@ final class LightProducers implements AutoCloseable {
     Semaphore room = new Semaphore(CONNECTING_MAX);
     for (int i = 0; i < writers.size(); i++) {
       room.acquire();
-      var unused = write(System.nanoTime(), seen).whenComplete((answer, error) -> room.release());
+      var _ = write(System.nanoTime(), seen).whenComplete((answer, error) -> room.release());
     }
     room.acquire(CONNECTING_MAX);
   }

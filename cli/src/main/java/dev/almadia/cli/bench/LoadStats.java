@@ -101,7 +101,7 @@ final class LoadStats {
 
   private void count(long count, long byteCount, long now) {
     if (first.get() == null) {
-      boolean unused = first.compareAndSet(null, new Arrival(now, count, byteCount));
+      boolean _ = first.compareAndSet(null, new Arrival(now, count, byteCount));
     }
     if (counts(now)) {
       records.add(count);
@@ -111,7 +111,7 @@ final class LoadStats {
       warmBytes.add(byteCount);
     }
     if (now - lastNanos.get() > 0) {
-      long unused = lastNanos.accumulateAndGet(now, Math::max);
+      long _ = lastNanos.accumulateAndGet(now, Math::max);
     }
   }
 
@@ -226,7 +226,7 @@ final class LoadStats {
     tree.addProperty("seconds", seconds);
     tree.addProperty("recordsPerSecond", perSecond);
     tree.addProperty("megabytesPerSecond", megabytes);
-    var unused =
+    var _ =
         table
             .row("records", Units.count(records.sum()))
             .row("failed records", Units.count(failed.sum()))

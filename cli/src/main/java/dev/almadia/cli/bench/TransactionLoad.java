@@ -53,11 +53,10 @@ final class TransactionLoad implements AutoCloseable {
     commits.add(
         transaction
             .commitAsync()
-            .handle(
-                (answer, error) -> {
-                  results.ended(count, dueNanos, error == null ? null : error.getCause());
-                  return count;
-                }));
+            .handle((answer, error) -> {
+              results.ended(count, dueNanos, error == null ? null : error.getCause());
+              return count;
+            }));
     previous = transaction;
     open = null;
   }

@@ -142,25 +142,24 @@ public final class CertificateAuthority {
    * @param valid null to keep the lifetime
    */
   public void renew(Path target, @Nullable Duration valid) {
-    run(
-        () -> {
-          X509Certificate old = certificateIn(target);
-          if (Pem.certificates(trustedFile).stream().noneMatch(ca -> hasSigned(ca, old))) {
-            throw new CliException(
-                ExitCode.PRECONDITION,
-                "another CA signed '"
-                    + target
-                    + "'; move it away, or replace it with 'almadia certs issue'");
-          }
-          Duration lifetime =
-              Duration.between(old.getNotBefore().toInstant(), old.getNotAfter().toInstant())
-                  .minus(KeyAndCertificate.BACKDATED);
-          issue(
-              target,
-              CertificateNames.callerOf(old).value().principal(),
-              CertificateNames.hostsOf(old),
-              valid == null ? lifetime : valid);
-        });
+    run(() -> {
+      X509Certificate old = certificateIn(target);
+      if (Pem.certificates(trustedFile).stream().noneMatch(ca -> hasSigned(ca, old))) {
+        throw new CliException(
+            ExitCode.PRECONDITION,
+            "another CA signed '"
+                + target
+                + "'; move it away, or replace it with 'almadia certs issue'");
+      }
+      Duration lifetime =
+          Duration.between(old.getNotBefore().toInstant(), old.getNotAfter().toInstant())
+              .minus(KeyAndCertificate.BACKDATED);
+      issue(
+          target,
+          CertificateNames.callerOf(old).value().principal(),
+          CertificateNames.hostsOf(old),
+          valid == null ? lifetime : valid);
+    });
   }
 
   /**
@@ -168,46 +167,43 @@ public final class CertificateAuthority {
    * repeated.
    */
   public void beginReplacement() {
-    run(
-        () -> {
-          List<X509Certificate> trusted = Pem.certificates(trustedFile);
-          if (trusted.size() == 1) {
-            addCa(nextKeyFile, trusted);
-          } else if (!Files.exists(nextKeyFile)) {
-            throw outOfOrder("finish");
-          }
-          trustEverywhere(Pem.certificates(trustedFile));
-        });
+    run(() -> {
+      List<X509Certificate> trusted = Pem.certificates(trustedFile);
+      if (trusted.size() == 1) {
+        addCa(nextKeyFile, trusted);
+      } else if (!Files.exists(nextKeyFile)) {
+        throw outOfOrder("finish");
+      }
+      trustEverywhere(Pem.certificates(trustedFile));
+    });
   }
 
   /** Step 2: renews all certificates with the new CA, and deletes the old CA's key. */
   public void switchToNewCa() {
-    run(
-        () -> {
-          if (Pem.certificates(trustedFile).size() == 1) {
-            throw outOfOrder("begin");
-          }
-          if (Files.exists(nextKeyFile)) {
-            Files.move(nextKeyFile, keyFile, StandardCopyOption.ATOMIC_MOVE);
-          }
-          issued().forEach(target -> renew(target, null));
-        });
+    run(() -> {
+      if (Pem.certificates(trustedFile).size() == 1) {
+        throw outOfOrder("begin");
+      }
+      if (Files.exists(nextKeyFile)) {
+        Files.move(nextKeyFile, keyFile, StandardCopyOption.ATOMIC_MOVE);
+      }
+      issued().forEach(target -> renew(target, null));
+    });
   }
 
   /** Step 3: removes the old CA from each ca.crt. */
   public void finishReplacement() {
-    run(
-        () -> {
-          X509Certificate ca = signer().certificate();
-          boolean isSwitched = !Files.exists(nextKeyFile);
-          for (Path target : issued()) {
-            isSwitched &= hasSigned(ca, certificateIn(target));
-          }
-          if (!isSwitched) {
-            throw outOfOrder("switch");
-          }
-          trustEverywhere(List.of(ca));
-        });
+    run(() -> {
+      X509Certificate ca = signer().certificate();
+      boolean isSwitched = !Files.exists(nextKeyFile);
+      for (Path target : issued()) {
+        isSwitched &= hasSigned(ca, certificateIn(target));
+      }
+      if (!isSwitched) {
+        throw outOfOrder("switch");
+      }
+      trustEverywhere(List.of(ca));
+    });
   }
 
   private static CliException outOfOrder(String step) {

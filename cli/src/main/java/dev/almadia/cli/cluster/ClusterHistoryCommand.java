@@ -50,7 +50,7 @@ final class ClusterHistoryCommand extends ClientCommand {
       GetHistoryResponse history = client.admin().monitoring().history(request);
       if (history.getSeriesList().stream().allMatch(series -> series.getPointsCount() == 0)) {
         if (group != null) {
-          var unused = client.admin().groups().get(group, false); // fails for a mistyped name
+          var _ = client.admin().groups().get(group, false); // fails for a mistyped name
         }
         console.hint("nothing has been measured yet");
       }
@@ -90,7 +90,7 @@ final class ClusterHistoryCommand extends ClientCommand {
       for (HistoryPoint point : series.getPointsList()) {
         Object[] row =
             rows.computeIfAbsent(
-                point.getTimeMs(), unused -> Collections.nCopies(headings.length, "-").toArray());
+                point.getTimeMs(), _ -> Collections.nCopies(headings.length, "-").toArray());
         row[0] = Units.instant(point.getTimeMs());
         row[column] =
             series.getName().contains("bytes")

@@ -3,6 +3,7 @@ package dev.almadia.cli.common;
 
 import dev.almadia.cli.text.LineWrapper;
 import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,7 +38,7 @@ public record Console(
     PrintStream err =
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
     return new Console(
-        new StandardInput(),
+        new FileInputStream(FileDescriptor.in),
         StandardStreams.isPipe(1)
             ? CheckedPrintStream.toPipe(out, () -> StandardStreams.isReaderGone(FileDescriptor.out))
             : CheckedPrintStream.toFile(out),

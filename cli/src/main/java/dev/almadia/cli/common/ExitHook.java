@@ -12,7 +12,7 @@ public final class ExitHook implements AutoCloseable {
 
   @Override
   public void close() {
-    boolean unused = remove();
+    boolean _ = remove();
   }
 
   /** False if the process is ending, and the task under way. */

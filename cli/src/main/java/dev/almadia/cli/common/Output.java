@@ -75,6 +75,6 @@ public final class Output {
   private void print(String text) {
     console.out().print(text);
     // A reader that has gone (head, less) is no failure.
-    boolean unused = console.flush();
+    boolean _ = console.flush();
   }
 }

@@ -214,7 +214,7 @@ public final class Profiles {
 
   /** Deletes a profile and its tokens. */
   public void delete(String name) throws IOException {
-    boolean unused = logOut(name);
+    boolean _ = logOut(name);
     deleteCopies(name, new JsonObject());
     Files.delete(file(name));
     if (inUse().equals(name)) {

@@ -96,7 +96,7 @@ public final class Progress implements AutoCloseable {
   /** Refreshes the display. Call it periodically. */
   public void update() {
     if (bar != null) {
-      var unused = bar.stepTo(work.done().getAsLong());
+      var _ = bar.stepTo(work.done().getAsLong());
       var unusedToo = bar.setExtraMessage(work.more().get());
       return;
     }
@@ -136,7 +136,7 @@ public final class Progress implements AutoCloseable {
   @Override
   public void close() {
     if (bar != null) {
-      var unused = bar.stepTo(work.done().getAsLong());
+      var _ = bar.stepTo(work.done().getAsLong());
       bar.close();
     } else if (isChanging) {
       // What comes of it is told by the command.

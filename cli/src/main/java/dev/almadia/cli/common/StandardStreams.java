@@ -33,7 +33,7 @@ public final class StandardStreams {
 
   private StandardStreams() {}
 
-  /** Java 17 can only say whether in and out both are terminals, so Linux is asked itself. */
+  /** Java can only say whether in and out both are terminals, so Linux is asked itself. */
   public static boolean isTerminal(int descriptor) {
     Path link = Path.of("/proc/self/fd/" + descriptor);
     try {

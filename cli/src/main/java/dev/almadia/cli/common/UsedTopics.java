@@ -22,7 +22,7 @@ public final class UsedTopics {
       if (!e.reason().equals("TOPIC_NOT_FOUND")) {
         throw e;
       }
-      var unused = admin.resolveOffsets(topic, List.of(0), Position.getDefaultInstance());
+      var _ = admin.resolveOffsets(topic, List.of(0), Position.getDefaultInstance());
       return admin.getTopic(topic);
     }
   }

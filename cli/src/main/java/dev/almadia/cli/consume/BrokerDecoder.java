@@ -25,7 +25,7 @@ final class BrokerDecoder implements Decoder {
     this.schemas = schemas;
     this.message = message;
     this.console = console;
-    var unused = schemas.decode("", List.of());
+    var _ = schemas.decode("", List.of());
   }
 
   @Override

@@ -81,7 +81,7 @@ final class BucketReader {
               : ExitCode.FAILED,
           "cannot read " + address + ": " + StoreOptions.inOptions(e));
     } finally {
-      boolean unused = sink.flush();
+      boolean _ = sink.flush();
     }
   }
 
@@ -101,7 +101,7 @@ final class BucketReader {
               new ParsedSchemas(ParsedSchemas.CACHE_BYTES),
               DecodeRequest.newBuilder().setTopic(name()).setMessageName(message).build(),
               topic.getTopic().getConfig());
-      return (unused, records) -> records.stream().map(decoder::decode).toList();
+      return (_, records) -> records.stream().map(decoder::decode).toList();
     }
 
     List<Integer> numbersOf(List<Integer> named) {

@@ -82,7 +82,7 @@ final class BucketScan {
   /** It reports no damage: the scan that prints the records does. */
   private void scanOffsets(long from, long to, LongPredicate each) {
     OffsetRange range = new OffsetRange(OffsetRange.at(from), OffsetRange.at(to));
-    var unused =
+    var _ =
         new BucketScan(store, saved, partition, range)
             .run(read -> each.test(read.offset()), () -> true);
   }
@@ -143,12 +143,11 @@ final class BucketScan {
     }
     Stream<RestoreGap> givenUp =
         saved.manifest().list().uploadedPart().losses().stream()
-            .map(
-                loss ->
-                    SavedPartition.gap(
-                        loss.getFromOffset(),
-                        loss.getToOffset(),
-                        "they were damaged, and an operator gave them up"));
+            .map(loss ->
+                SavedPartition.gap(
+                    loss.getFromOffset(),
+                    loss.getToOffset(),
+                    "they were damaged, and an operator gave them up"));
     return Stream.concat(
             Stream.concat(saved.gaps().stream(), givenUp).filter(this::wasPassed), damage.stream())
         .toList();
@@ -216,10 +215,8 @@ final class BucketScan {
               ? List.of()
               : RecordSet.parseFrom(ByteSlices.share(batch.plain().records())).getRecordsList();
       return IntStream.range(0, records.size())
-          .mapToObj(
-              i ->
-                  new ReadRecord(
-                      partition, batch.offsetOf(i), batch.appendTimeMs(), records.get(i)))
+          .mapToObj(i ->
+              new ReadRecord(partition, batch.offsetOf(i), batch.appendTimeMs(), records.get(i)))
           .filter(read -> read.offset() >= offset && read.offset() < toOffset);
     } catch (InvalidProtocolBufferException | CodecException e) {
       throw new StoreException(

@@ -105,7 +105,7 @@ public final class GetCommand extends ClientCommand {
             (name, records) -> client.schemas().decode(name, records, printer.message()));
       }
       output.write(topic, found);
-      boolean unused = output.flush();
+      boolean _ = output.flush();
       return ExitCode.OK;
     }
   }

@@ -82,9 +82,8 @@ final class GroupOffsets {
   /** Commits offsets. A partition that a member owns is left to that member. */
   void advance(Map<TopicPartition, Long> offsets) {
     List<PartitionOffset> all = new ArrayList<>();
-    offsets.forEach(
-        (source, offset) ->
-            all.add(PartitionOffset.newBuilder().setSource(source).setOffset(offset).build()));
+    offsets.forEach((source, offset) ->
+        all.add(PartitionOffset.newBuilder().setSource(source).setOffset(offset).build()));
     for (int from = 0; from < all.size(); from += COMMIT_OFFSETS_MAX) {
       int to = Math.min(all.size(), from + COMMIT_OFFSETS_MAX);
       for (CommittedOffset result : admin.groups().commit(group, all.subList(from, to))) {

@@ -135,7 +135,7 @@ final class GroupReader {
     for (String topic : topics) {
       // A group waits for topics that do not exist; here that would be a typing error.
       if (!isPattern(topic)) {
-        var unused = UsedTopics.get(client.admin(), topic);
+        var _ = UsedTopics.get(client.admin(), topic);
       }
     }
     if (untilEnd && isPattern(topics.get(0))) {
@@ -195,7 +195,7 @@ final class GroupReader {
   private void awaitLeft(CountDownLatch left) {
     isEnding = true;
     try {
-      boolean unused = left.await(LEAVE_SECONDS_MAX, TimeUnit.SECONDS);
+      boolean _ = left.await(LEAVE_SECONDS_MAX, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -221,7 +221,7 @@ final class GroupReader {
       }
       isRead = records.isEmpty() ? sink.hasReader() : sink.flush();
       if (isRead && end != null) {
-        boolean unused = maybeCommit(consumer, written);
+        boolean _ = maybeCommit(consumer, written);
       } else if (isRead
           && !written.isEmpty()
           && (written.size() < records.size() || isLast(sink))) {

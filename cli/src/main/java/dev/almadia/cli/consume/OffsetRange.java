@@ -123,7 +123,7 @@ public record OffsetRange(Point from, @Nullable Point to) {
     for (String part : text.split(":(?=@)", -1)) {
       try {
         if (part.matches("@\\d.*")) {
-          Instant unused = TimestampParser.parse(part.substring(1), ZoneOffset.UTC);
+          Instant _ = TimestampParser.parse(part.substring(1), ZoneOffset.UTC);
         }
       } catch (IllegalArgumentException e) {
         return CliException.usage(range + ": " + e.getMessage());

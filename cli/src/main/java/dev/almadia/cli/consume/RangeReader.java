@@ -89,7 +89,7 @@ final class RangeReader {
     if (request.range().to() == null) {
       waiting = new IdleHint(lookup.behind(), lookup.hasRecords());
     }
-    boolean unused =
+    boolean _ =
         read(
             stretches,
             record -> {
@@ -140,7 +140,7 @@ final class RangeReader {
     }
     if (sink.flush() && isRead && sink.wantsMore() && request.range().to() == null) {
       waiting = new IdleHint(Set.of(), true);
-      boolean unused =
+      boolean _ =
           read(
               tails.stream()
                   .map(t -> new Stretch(t.partition(), t.endOffset(), Stretch.NO_END))

@@ -77,9 +77,8 @@ final class RecordPrinter {
     Supplier<Optional<JsonElement>> tree =
         () ->
             Optional.ofNullable(isPlain ? plain : RecordJson.strict(line.get()))
-                .filter(
-                    json ->
-                        isPlain || StandardCharsets.UTF_8.newEncoder().canEncode(json.toString()));
+                .filter(json ->
+                    isPlain || StandardCharsets.UTF_8.newEncoder().canEncode(json.toString()));
     // A document that is too deep for a tree stays one line, which is YAML too.
     // So does one with half a surrogate pair, whose escape a tree would lose.
     String text =

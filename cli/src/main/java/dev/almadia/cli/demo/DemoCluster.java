@@ -52,11 +52,11 @@ public final class DemoCluster {
   public void secure() throws IOException {
     CertificateAuthority authority = CertificateAuthority.create(directory.resolve("certs"));
     for (int id = 1; id <= BROKERS; id++) {
-      Path unused =
+      Path _ =
           authority.issueBroker(
               id, List.of("127.0.0.1", "localhost"), CertificateAuthority.VALID_DEFAULT);
     }
-    Path unused = authority.issueClient("admin", CertificateAuthority.VALID_DEFAULT);
+    Path _ = authority.issueClient("admin", CertificateAuthority.VALID_DEFAULT);
     isSecure = true;
   }
 

@@ -76,17 +76,16 @@ final class DemoLedger {
   }
 
   private static void checkDense(Map<Integer, Map<Long, Record>> logs, List<String> problems) {
-    logs.forEach(
-        (partition, log) -> {
-          long expected = 0;
-          for (long offset : log.keySet()) {
-            if (offset != expected) {
-              problems.add(place(partition, expected) + " is missing");
-              return;
-            }
-            expected++;
-          }
-        });
+    logs.forEach((partition, log) -> {
+      long expected = 0;
+      for (long offset : log.keySet()) {
+        if (offset != expected) {
+          problems.add(place(partition, expected) + " is missing");
+          return;
+        }
+        expected++;
+      }
+    });
   }
 
   private void checkPlaces(Map<Integer, Map<Long, Record>> logs, List<String> problems) {

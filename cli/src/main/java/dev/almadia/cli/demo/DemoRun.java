@@ -207,7 +207,7 @@ final class DemoRun {
             .setPartitions(PARTITIONS)
             .setReplicationFactor(DemoCluster.BROKERS)
             .build();
-    var unused = admin.createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
+    var _ = admin.createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
     await("every partition has a leader", () -> leaders(admin).size() == PARTITIONS);
     ok("topic 'orders' has 6 partitions, each with a replica on every broker");
     detail(describe(leaders(admin)));
@@ -259,7 +259,7 @@ final class DemoRun {
     Map<String, Integer> before = leaders(admin);
     int victim = chooseVictim(before);
     if (!before.containsValue(victim)) {
-      var unused = admin.transferLeadership(TOPIC, 0, victim);
+      var _ = admin.transferLeadership(TOPIC, 0, victim);
       before.put(TOPIC + "/0", victim);
     }
     int acknowledged = ledger.acknowledged();
@@ -315,14 +315,13 @@ final class DemoRun {
         var noted =
             producer
                 .send(events.get(i))
-                .handle(
-                    (place, failure) -> {
-                      ledger.note(event, place, failure);
-                      return event;
-                    });
+                .handle((place, failure) -> {
+                  ledger.note(event, place, failure);
+                  return event;
+                });
         if (i == 0) {
           // In a cold process the first answer takes a second: the kill would come before it.
-          int unused = noted.join();
+          int _ = noted.join();
           startNanos = System.nanoTime();
         }
         if (i == events.size() / 2) {
@@ -344,21 +343,20 @@ final class DemoRun {
         "every partition has a new leader",
         () -> {
           leaders(admin)
-              .forEach(
-                  (partition, leader) -> {
-                    boolean isNew = before.getOrDefault(partition, 0) == victim && leader != victim;
-                    if (isNew && !elected.containsKey(partition)) {
-                      elected.put(
+              .forEach((partition, leader) -> {
+                boolean isNew = before.getOrDefault(partition, 0) == victim && leader != victim;
+                if (isNew && !elected.containsKey(partition)) {
+                  elected.put(
+                      partition,
+                      String.format(
+                          Locale.ROOT,
+                          "partition %s: broker %d -> broker %d, seen after %d ms",
                           partition,
-                          String.format(
-                              Locale.ROOT,
-                              "partition %s: broker %d -> broker %d, seen after %d ms",
-                              partition,
-                              victim,
-                              leader,
-                              (System.nanoTime() - faultNanos) / 1_000_000));
-                    }
-                  });
+                          victim,
+                          leader,
+                          (System.nanoTime() - faultNanos) / 1_000_000));
+                }
+              });
           return elected.size() >= orphans;
         });
     ok("the other replicas elected new leaders:");
@@ -493,6 +491,6 @@ final class DemoRun {
 
   private void say(String line) {
     console.out().println(line);
-    boolean unused = console.flush();
+    boolean _ = console.flush();
   }
 }

@@ -48,7 +48,7 @@ final class DemoSecurity {
 
   private void createKey(AccessAdmin access, String name, Binding.Builder role) throws IOException {
     PrivateFiles.write(tokenFile(name), access.createKey(name, Duration.ZERO).getToken() + "\n");
-    var unused = access.grant(role.setPrincipal("key:" + name).build());
+    var _ = access.grant(role.setPrincipal("key:" + name).build());
   }
 
   ClientOptions writer() {
@@ -69,7 +69,7 @@ final class DemoSecurity {
 
   private String refusal(String how, ClientOptions options, String reason) {
     try (AlmadiaClient client = AlmadiaClient.connect(options)) {
-      var unused =
+      var _ =
           client
               .reader()
               .fetch(

@@ -49,8 +49,7 @@ final class DemoTraffic {
             .setPartitions(DemoCluster.BROKERS)
             .setConfig(TopicConfig.newBuilder().setRetentionBytes(PARTITION_BYTES_MAX))
             .build();
-    var unused =
-        client.admin().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
+    var _ = client.admin().createTopic(CreateTopicRequest.newBuilder().setTopic(topic).build());
     GroupConsumer member = client.consumer(ConsumerOptions.of(GROUP, TOPIC));
     startDaemon("almadia-demo-reader", () -> read(member));
     startDaemon("almadia-demo-traffic", this::run);
@@ -66,7 +65,7 @@ final class DemoTraffic {
   private static void read(GroupConsumer member) {
     while (!member.ended().isDone()) {
       try {
-        var unused = member.poll(Duration.ofMillis(RETRY_MS));
+        var _ = member.poll(Duration.ofMillis(RETRY_MS));
       } catch (AlmadiaException e) {
         // The user may have deleted the topic or its records. The other partitions go on.
       }
@@ -93,7 +92,7 @@ final class DemoTraffic {
       CompletableFuture<Acknowledged> sent = producer.send(events.get(next));
       next = (next + 1) % events.size();
       TimeUnit.MILLISECONDS.sleep(1_000 / RECORDS_PER_SECOND);
-      var unused = sent.get();
+      var _ = sent.get();
     }
   }
 }

@@ -129,25 +129,23 @@ final class GroupCleanupCommands {
     }
 
     private static boolean isIdle(GroupAdmin groups, String name, long beforeMs) {
-      return unlessInUseOrGone(
-          () -> {
-            Group group = groups.get(name, false);
-            return group.getState() == GroupState.GROUP_STATE_EMPTY
-                && Stream.concat(
-                        Stream.of(group.getCreateTime()),
-                        group.getPartitionsList().stream().map(GroupPartition::getCommitTime))
-                    .allMatch(time -> Timestamps.toMillis(time) <= beforeMs);
-          });
+      return unlessInUseOrGone(() -> {
+        Group group = groups.get(name, false);
+        return group.getState() == GroupState.GROUP_STATE_EMPTY
+            && Stream.concat(
+                    Stream.of(group.getCreateTime()),
+                    group.getPartitionsList().stream().map(GroupPartition::getCommitTime))
+                .allMatch(time -> Timestamps.toMillis(time) <= beforeMs);
+      });
     }
 
     /** Looks again, because the confirmation may have taken long. */
     private static boolean deleteIfIdle(GroupAdmin groups, String name, long beforeMs) {
       return isIdle(groups, name, beforeMs)
-          && unlessInUseOrGone(
-              () -> {
-                groups.delete(name);
-                return true;
-              });
+          && unlessInUseOrGone(() -> {
+            groups.delete(name);
+            return true;
+          });
     }
 
     private static boolean unlessInUseOrGone(BooleanSupplier step) {

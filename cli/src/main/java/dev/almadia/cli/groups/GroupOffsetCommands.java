@@ -210,7 +210,7 @@ final class GroupOffsetCommands {
     /** It does not ask, because scripts prepare new groups this way, also on a terminal. */
     private boolean maybeWarnOfNewGroup(Admin admin) {
       try {
-        Group unused = admin.groups().get(group, false);
+        Group _ = admin.groups().get(group, false);
         return false;
       } catch (AlmadiaException e) {
         if (noCreate) {

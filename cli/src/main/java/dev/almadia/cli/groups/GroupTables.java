@@ -126,17 +126,16 @@ final class GroupTables {
     }
     Table table =
         new Table("TOPIC", "PARTITIONS", "UNOWNED", LAG, "SIZE", "OLDEST", LOST, "NOT REACHED");
-    topics.forEach(
-        (topic, sum) ->
-            table.row(
-                topic,
-                sum.partitions,
-                sum.unowned,
-                Units.count(sum.records),
-                Units.bytes(sum.bytes),
-                age(sum.records, sum.oldestMs),
-                Units.count(sum.lostRecords),
-                sum.failed));
+    topics.forEach((topic, sum) ->
+        table.row(
+            topic,
+            sum.partitions,
+            sum.unowned,
+            Units.count(sum.records),
+            Units.bytes(sum.bytes),
+            age(sum.records, sum.oldestMs),
+            Units.count(sum.lostRecords),
+            sum.failed));
     return table;
   }
 
@@ -151,14 +150,13 @@ final class GroupTables {
   static List<GroupPartition> worst(Group group, int most) {
     Comparator<GroupPartition> order =
         Comparator.comparing((GroupPartition one) -> !one.getLag().hasFailure())
-            .thenComparing(one -> -one.getLag().getLostRecords())
-            .thenComparing(one -> -one.getLag().getRecords());
+            .thenComparingLong(one -> -one.getLag().getLostRecords())
+            .thenComparingLong(one -> -one.getLag().getRecords());
     return group.getPartitionsList().stream()
-        .filter(
-            one ->
-                one.getLag().hasFailure()
-                    || one.getLag().getLostRecords() > 0
-                    || one.getLag().getRecords() > 0)
+        .filter(one ->
+            one.getLag().hasFailure()
+                || one.getLag().getLostRecords() > 0
+                || one.getLag().getRecords() > 0)
         .sorted(order)
         .limit(most)
         .toList();
@@ -199,15 +197,14 @@ final class GroupTables {
     List<String> remarks =
         group.getMembersList().stream()
             .filter(member -> member.getState() != MemberState.MEMBER_STATE_CONNECTED)
-            .map(
-                member ->
-                    member.getState() == MemberState.MEMBER_STATE_STALLED
-                        ? "member "
-                            + member.getMemberId()
-                            + " holds records and has not committed for a minute or more"
-                        : "member "
-                            + member.getMemberId()
-                            + " is disconnected; it keeps its partitions until its resume window ends")
+            .map(member ->
+                member.getState() == MemberState.MEMBER_STATE_STALLED
+                    ? "member "
+                        + member.getMemberId()
+                        + " holds records and has not committed for a minute or more"
+                    : "member "
+                        + member.getMemberId()
+                        + " is disconnected; it keeps its partitions until its resume window ends")
             .collect(Collectors.toCollection(ArrayList::new));
     long uncommitted =
         group.getPartitionsList().stream()

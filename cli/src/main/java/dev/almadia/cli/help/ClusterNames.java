@@ -80,16 +80,14 @@ final class ClusterNames {
       new CommandLine(connection).parseArgs(options.toArray(String[]::new));
       Duration timeout = connection.global.timeoutOr(TIMEOUT_DEFAULT);
       FutureTask<List<String>> names =
-          new FutureTask<>(
-              () -> {
-                if (connection.global.addresses().stream()
-                    .allMatch(ClusterNames::refusesConnections)) {
-                  return List.of();
-                }
-                try (AlmadiaClient client = connection.global.connect(timeout)) {
-                  return call.apply(client.admin()).toList();
-                }
-              });
+          new FutureTask<>(() -> {
+            if (connection.global.addresses().stream().allMatch(ClusterNames::refusesConnections)) {
+              return List.of();
+            }
+            try (AlmadiaClient client = connection.global.connect(timeout)) {
+              return call.apply(client.admin()).toList();
+            }
+          });
       Thread thread = new Thread(names, "almadia-completion");
       thread.setDaemon(true);
       thread.start();

@@ -51,11 +51,10 @@ public final class ExplainCommand extends ClientCommand {
       StringBuilder text = new StringBuilder(name).append('\n');
       tree.entrySet().stream()
           .filter(field -> !field.getKey().equals("code"))
-          .forEach(
-              field ->
-                  text.append(String.format(Locale.ROOT, "  %-9s", field.getKey() + ":"))
-                      .append(field.getValue().getAsString())
-                      .append('\n'));
+          .forEach(field ->
+              text.append(String.format(Locale.ROOT, "  %-9s", field.getKey() + ":"))
+                  .append(field.getValue().getAsString())
+                  .append('\n'));
       console.out().print(text);
     } else {
       output().tree(tree, new Table());
@@ -73,13 +72,12 @@ public final class ExplainCommand extends ClientCommand {
       tree.addProperty("more", entry.more());
     }
     Reasons.find(name)
-        .ifPresent(
-            reason -> {
-              ReasonInfo info = Reasons.info(reason);
-              tree.addProperty("grpc", Status.fromCodeValue(info.getGrpcCode()).getCode().name());
-              tree.addProperty("retry", retry(info));
-              tree.addProperty("outcome", "of a write: " + info.getOutcome());
-            });
+        .ifPresent(reason -> {
+          ReasonInfo info = Reasons.info(reason);
+          tree.addProperty("grpc", Status.fromCodeValue(info.getGrpcCode()).getCode().name());
+          tree.addProperty("retry", retry(info));
+          tree.addProperty("outcome", "of a write: " + info.getOutcome());
+        });
     return tree;
   }
 

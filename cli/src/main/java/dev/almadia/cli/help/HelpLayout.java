@@ -126,10 +126,9 @@ public final class HelpLayout {
         Stream.concat(
             spec.options().stream()
                 .filter(option -> option.required() && option.group() == null)
-                .map(
-                    option ->
-                        option.longestName()
-                            + (option.arity().max() == 0 ? "" : "=" + option.paramLabel())),
+                .map(option ->
+                    option.longestName()
+                        + (option.arity().max() == 0 ? "" : "=" + option.paramLabel())),
             spec.argGroups().stream().map(group -> group.synopsis()));
     return help.abbreviatedSynopsis()
         .replace(

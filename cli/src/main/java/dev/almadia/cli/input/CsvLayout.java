@@ -133,8 +133,8 @@ public record CsvLayout(
         guesses.stream()
             .sorted(
                 Comparator.comparing((Guess guess) -> guess.misfit() != null)
-                    .thenComparing(guess -> guess.header().lineNumber())
-                    .thenComparing(guess -> -guess.columns()))
+                    .thenComparingLong(guess -> guess.header().lineNumber())
+                    .thenComparingInt(guess -> -guess.columns()))
             .toList();
     Guess best = sorted.get(0);
     if (sorted.size() > 1 && best.misfit() == null && sorted.get(1).isAsGoodAs(best)) {

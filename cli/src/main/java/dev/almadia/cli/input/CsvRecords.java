@@ -113,7 +113,7 @@ public final class CsvRecords implements RecordInput {
       }
       if (isAll && head.isBlank()) {
         // Throws if there is more, but damaged.
-        long unused = text.skip(Long.MAX_VALUE);
+        long _ = text.skip(Long.MAX_VALUE);
         return null;
       }
       table = CsvLayout.find(head, isAll, overrides);

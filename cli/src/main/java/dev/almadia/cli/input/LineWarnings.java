@@ -40,14 +40,13 @@ final class LineWarnings {
   List<String> all() {
     return seen.entrySet().stream()
         .filter(kind -> kind.getValue().count() > 1)
-        .map(
-            kind ->
-                String.format(
-                    Locale.ROOT,
-                    "%s lines like line %d: %s",
-                    Units.count(kind.getValue().count()),
-                    kind.getValue().firstLineNumber(),
-                    kind.getKey()))
+        .map(kind ->
+            String.format(
+                Locale.ROOT,
+                "%s lines like line %d: %s",
+                Units.count(kind.getValue().count()),
+                kind.getValue().firstLineNumber(),
+                kind.getKey()))
         .toList();
   }
 }

@@ -155,12 +155,11 @@ final class AccessPlan {
   private void removeQuotas(boolean removes) {
     Map<String, PrincipalQuota> surplus = index(here.quotas(), PrincipalQuota::getPrincipal);
     source.quotas().forEach(quota -> surplus.remove(quota.getPrincipal()));
-    surplus.forEach(
-        (principal, quota) ->
-            removeIf(
-                removes,
-                textOf(quota),
-                access -> access.deleteQuota(principal).getUnconfirmedBrokerIdsList()));
+    surplus.forEach((principal, quota) ->
+        removeIf(
+            removes,
+            textOf(quota),
+            access -> access.deleteQuota(principal).getUnconfirmedBrokerIdsList()));
   }
 
   private void copyRoles() {

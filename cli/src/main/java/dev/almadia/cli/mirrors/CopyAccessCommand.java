@@ -199,9 +199,7 @@ final class CopyAccessCommand extends MirrorCommand {
       made += step.lines().size();
     }
     console.say("made " + all);
-    unconfirmed.forEach(
-        id ->
-            console.say(
-                "warning: broker " + id + " uses the old permissions until it has caught up"));
+    unconfirmed.forEach(id ->
+        console.say("warning: broker " + id + " uses the old permissions until it has caught up"));
   }
 }

@@ -92,9 +92,8 @@ record GroupReturn(
       return Set.of();
     }
     return read.stream()
-        .filter(
-            topic ->
-                state == MirrorGroupState.MIRROR_GROUP_STATE_MOVED || MirrorView.isPromoted(topic))
+        .filter(topic ->
+            state == MirrorGroupState.MIRROR_GROUP_STATE_MOVED || MirrorView.isPromoted(topic))
         .map(MirrorTopic::getTopic)
         .collect(Collectors.toSet());
   }

@@ -43,7 +43,7 @@ abstract class MirrorCommand extends ClientCommand {
    */
   final AlmadiaClient connectForSource() {
     try (AlmadiaClient client = connect()) {
-      var unused = client.mirrors().list();
+      var _ = client.mirrors().list();
     }
     return global.connect(global.timeoutOr(SOURCE_TIMEOUT));
   }

@@ -44,25 +44,21 @@ final class MirrorView {
 
   static Table mirrors(List<Mirror> mirrors) {
     Table table = new Table("MIRROR", "SOURCE", "TOPICS", "RATE");
-    mirrors.forEach(
-        one ->
-            table.row(
-                one.getMirror(),
-                one.getSource().isEmpty()
-                    ? one.getBootstrapServers()
-                    : one.getSource() + ".properties",
-                one.getTopicsCount() == 0 ? "*" : String.join(",", one.getTopicsList()),
-                one.getBytesPerSecond() == 0
-                    ? "default"
-                    : Units.exactSize(one.getBytesPerSecond()) + "/s"));
+    mirrors.forEach(one ->
+        table.row(
+            one.getMirror(),
+            one.getSource().isEmpty() ? one.getBootstrapServers() : one.getSource() + ".properties",
+            one.getTopicsCount() == 0 ? "*" : String.join(",", one.getTopicsList()),
+            one.getBytesPerSecond() == 0
+                ? "default"
+                : Units.exactSize(one.getBytesPerSecond()) + "/s"));
     return table;
   }
 
   static String plan(List<MirrorTopic> topics, List<MirrorNote> differences) {
     Table table = new Table("TOPIC", "STATE", "PARTITIONS");
-    topics.forEach(
-        one ->
-            table.row(one.getTopic(), state(one), isSkipped(one) ? "-" : one.getPartitionCount()));
+    topics.forEach(one ->
+        table.row(one.getTopic(), state(one), isSkipped(one) ? "-" : one.getPartitionCount()));
     return table.render() + notes(topics, differences);
   }
 
@@ -79,13 +75,12 @@ final class MirrorView {
           one.getGroups(),
           one.getNotesList().stream().map(MirrorNote::getCode).collect(Collectors.joining(", ")));
       one.getPartitionsList()
-          .forEach(
-              part ->
-                  partitions.row(
-                      one.getTopic() + "/" + part.getPartition(),
-                      part.getCopiedOffset(),
-                      part.getSourceEndOffset(),
-                      isPromoted(one) ? part.getWriteOffset() : "-"));
+          .forEach(part ->
+              partitions.row(
+                  one.getTopic() + "/" + part.getPartition(),
+                  part.getCopiedOffset(),
+                  part.getSourceEndOffset(),
+                  isPromoted(one) ? part.getWriteOffset() : "-"));
     }
     boolean hasPartitions =
         described.getTopicsList().stream().anyMatch(one -> one.getPartitionsCount() > 0);
@@ -97,17 +92,16 @@ final class MirrorView {
 
   private static String groups(List<MirrorGroup> groups) {
     Table table = new Table("GROUP", "KIND", "STATE", "REASON");
-    groups.forEach(
-        one ->
-            table.row(
-                one.getGroup().isEmpty() ? "''" : one.getGroup(),
-                one.getQueue() ? "queue" : "consumer",
-                one.getState()
-                    .name()
-                    .replace("MIRROR_GROUP_STATE_", "")
-                    .replace('_', ' ')
-                    .toLowerCase(Locale.ROOT),
-                one.getReason()));
+    groups.forEach(one ->
+        table.row(
+            one.getGroup().isEmpty() ? "''" : one.getGroup(),
+            one.getQueue() ? "queue" : "consumer",
+            one.getState()
+                .name()
+                .replace("MIRROR_GROUP_STATE_", "")
+                .replace('_', ' ')
+                .toLowerCase(Locale.ROOT),
+            one.getReason()));
     return groups.isEmpty() ? "" : "\n" + table.render();
   }
 
@@ -168,9 +162,8 @@ final class MirrorView {
 
   static String notes(List<MirrorTopic> topics, List<MirrorNote> general) {
     StringBuilder text = new StringBuilder();
-    topics.forEach(
-        topic ->
-            topic.getNotesList().forEach(note -> text.append(line(topic.getTopic() + ": ", note))));
+    topics.forEach(topic ->
+        topic.getNotesList().forEach(note -> text.append(line(topic.getTopic() + ": ", note))));
     general.forEach(note -> text.append(line("", note)));
     return text.isEmpty() ? "" : "\n" + text;
   }

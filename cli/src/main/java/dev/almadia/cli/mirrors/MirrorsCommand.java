@@ -307,12 +307,11 @@ public final class MirrorsCommand {
       }
       last.getGroupsList().stream()
           .filter(group -> group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_WAITING)
-          .forEach(
-              group ->
-                  warn(
-                      "group '"
-                          + group.getGroup()
-                          + "' has not moved, and its offsets are no longer mirrored"));
+          .forEach(group ->
+              warn(
+                  "group '"
+                      + group.getGroup()
+                      + "' has not moved, and its offsets are no longer mirrored"));
     }
 
     private void warn(String text) {

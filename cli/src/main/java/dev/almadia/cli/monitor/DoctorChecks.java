@@ -144,9 +144,8 @@ final class DoctorChecks {
 
   private boolean isDown(int brokerId) {
     return facts.health().getFindingsList().stream()
-        .anyMatch(
-            f ->
-                f.getCode().equals("BROKER_UNREACHABLE") && f.getResource().equals(name(brokerId)));
+        .anyMatch(f ->
+            f.getCode().equals("BROKER_UNREACHABLE") && f.getResource().equals(name(brokerId)));
   }
 
   private Optional<String> brokersNote() {

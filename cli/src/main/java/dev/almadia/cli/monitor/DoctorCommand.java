@@ -74,7 +74,7 @@ public final class DoctorCommand extends ClientCommand {
     DoctorReport report = report();
     if (format == ReportFormat.nagios) {
       console.out().println(report.nagiosLine());
-      boolean unused = console.flush();
+      boolean _ = console.flush();
       return report.nagiosExitCode();
     }
     GlobalOptions.Format form =

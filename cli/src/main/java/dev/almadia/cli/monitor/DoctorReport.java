@@ -38,7 +38,7 @@ record DoctorReport(
     checks = List.copyOf(checks);
     advisories = List.copyOf(advisories);
     List<Finding> sorted = new ArrayList<>(findings);
-    sorted.sort(Comparator.comparing(finding -> -finding.getSeverityValue()));
+    sorted.sort(Comparator.comparingInt(finding -> -finding.getSeverityValue()));
     findings = List.copyOf(sorted);
   }
 

@@ -71,7 +71,7 @@ public final class FindingsView {
     Map<String, List<Finding>> byCode = new LinkedHashMap<>();
     findings.stream()
         .sorted(
-            Comparator.comparing((Finding finding) -> -finding.getSeverityValue())
+            Comparator.comparingInt((Finding finding) -> -finding.getSeverityValue())
                 // The cause comes before what follows from it.
                 .thenComparing(finding -> !finding.getCode().equals(UNREACHABLE)))
         .forEach(f -> byCode.computeIfAbsent(f.getCode(), code -> new ArrayList<>()).add(f));
@@ -164,13 +164,12 @@ public final class FindingsView {
           + " fewer in-sync replicas than wanted";
     }
     List<String> parts = new ArrayList<>();
-    byReplicas.forEach(
-        (replicas, number) ->
-            parts.add(
-                (parts.isEmpty() ? partitions(number) : String.valueOf(number))
-                    + (number == 1 ? " has " : " have ")
-                    + replicas
-                    + (parts.isEmpty() ? " replicas" : "")));
+    byReplicas.forEach((replicas, number) ->
+        parts.add(
+            (parts.isEmpty() ? partitions(number) : String.valueOf(number))
+                + (number == 1 ? " has " : " have ")
+                + replicas
+                + (parts.isEmpty() ? " replicas" : "")));
     return String.join(", ", parts);
   }
 

@@ -42,11 +42,11 @@ final class Screen implements AutoCloseable {
   static Screen open(Console console) {
     Screen screen = new Screen(console, console.inIsTerminal() ? Stty.run("-g") : "");
     if (screen.hasKeys()) {
-      String unused = Stty.run("-icanon", "-echo", "min", "0", "time", "0");
+      String _ = Stty.run("-icanon", "-echo", "min", "0", "time", "0");
     }
     PrintStream out = console.out();
     out.print(ENTER);
-    boolean unused = console.flush();
+    boolean _ = console.flush();
     return screen;
   }
 

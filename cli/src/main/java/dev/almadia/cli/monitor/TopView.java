@@ -146,7 +146,7 @@ final class TopView {
 
   private List<Partition> sorted(List<Partition> partitions) {
     Comparator<Partition> byName =
-        Comparator.comparing(Partition::getTopic).thenComparing(Partition::getPartition);
+        Comparator.comparing(Partition::getTopic).thenComparingInt(Partition::getPartition);
     List<Partition> sorted = new ArrayList<>(partitions);
     switch (order) {
       case name -> sorted.sort(byName);

@@ -50,7 +50,7 @@ public record Issuer(String url, String clientId, String audience, @Nullable Pat
   }
 
   public Issuer {
-    var unused = safeUri(url);
+    var _ = safeUri(url);
   }
 
   /** Runs the device grant, and returns the issuer's token response. */
@@ -190,9 +190,8 @@ public record Issuer(String url, String clientId, String audience, @Nullable Pat
   private static String encode(Map<String, String> form) {
     return form.entrySet().stream()
         .filter(field -> !field.getValue().isEmpty())
-        .map(
-            field ->
-                field.getKey() + "=" + URLEncoder.encode(field.getValue(), StandardCharsets.UTF_8))
+        .map(field ->
+            field.getKey() + "=" + URLEncoder.encode(field.getValue(), StandardCharsets.UTF_8))
         .collect(Collectors.joining("&"));
   }
 

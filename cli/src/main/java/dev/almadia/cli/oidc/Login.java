@@ -59,7 +59,7 @@ public final class Login implements TokenSource {
       try (FileChannel lock =
           FileChannel.open(
               file.resolveSibling(".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-        var unused = lock.lock();
+        var _ = lock.lock();
         load();
         if (hasPassed("renew_at")) {
           renew();

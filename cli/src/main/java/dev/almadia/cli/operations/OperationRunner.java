@@ -103,7 +103,7 @@ public final class OperationRunner {
     if (!moves.isEmpty()) {
       int shown = Math.min(moves.size(), ROWS_MAX);
       console.out().print(OperationView.plan(moves.subList(0, shown)).render());
-      boolean unused = console.flush();
+      boolean _ = console.flush();
       if (shown < moves.size()) {
         console.say("… and " + (moves.size() - shown) + " more; all of them with -o json");
       }
@@ -113,7 +113,7 @@ public final class OperationRunner {
           .out()
           .print(
               (moves.isEmpty() ? "" : "\n") + OperationView.shares(plan.getBrokersList()).render());
-      boolean unused = console.flush();
+      boolean _ = console.flush();
     }
     Operation operation = plan.getOperation();
     long bytes = moves.stream().mapToLong(ReplicaMove::getBytes).sum();

@@ -62,14 +62,13 @@ public final class OperationWait {
     Map<String, List<Blocker>> byCode = OperationView.byCode(now.getBlockersList());
     told.retainAll(byCode.keySet());
     boolean isLong = System.nanoTime() - beganNanos > PATIENCE_NANOS;
-    byCode.forEach(
-        (code, blockers) -> {
-          if ((isLong || OperationView.needsHelp(blockers.get(0))) && told.add(code)) {
-            // Wipes the bar, which is drawn again below.
-            console.say(
-                (console.errIsTerminal() ? "\r\u001b[K" : "") + OperationView.line(code, blockers));
-          }
-        });
+    byCode.forEach((code, blockers) -> {
+      if ((isLong || OperationView.needsHelp(blockers.get(0))) && told.add(code)) {
+        // Wipes the bar, which is drawn again below.
+        console.say(
+            (console.errIsTerminal() ? "\r\u001b[K" : "") + OperationView.line(code, blockers));
+      }
+    });
     progress.update();
   }
 

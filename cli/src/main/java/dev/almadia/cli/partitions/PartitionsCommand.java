@@ -302,7 +302,7 @@ public final class PartitionsCommand {
       for (JsonElement item : tree) {
         console.out().println(Json.compact(item));
       }
-      boolean unused = console.flush();
+      boolean _ = console.flush();
     } else {
       new Output(console, global).tree(tree, table);
     }

@@ -21,7 +21,6 @@ import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.ReplicaMove;
 import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
@@ -97,8 +96,7 @@ final class PlanFile {
   }
 
   private static String decode(String file, InputStream in) throws IOException {
-    // The wrapper hides FileInputStream.readNBytes, which seeks on JDK 17 and so fails on a pipe.
-    byte[] bytes = new DataInputStream(in).readNBytes(BYTES_MAX + 1);
+    byte[] bytes = in.readNBytes(BYTES_MAX + 1);
     if (bytes.length > BYTES_MAX) {
       throw wrong(file, "is larger than 64 MiB");
     }

@@ -90,10 +90,8 @@ final class UnsafeRecoverCommand extends ClientCommand {
       }
       if (isTable) {
         plan.getPartitionsList()
-            .forEach(
-                one ->
-                    one.getCandidatesList()
-                        .forEach(candidate -> console.say(lineOf(one, candidate))));
+            .forEach(one ->
+                one.getCandidatesList().forEach(candidate -> console.say(lineOf(one, candidate))));
       }
       plan.getLostDisksList().forEach(line -> console.say("to be given up: " + line));
       if (plan.getPartitionsCount() == 0 && plan.getLostDisksCount() == 0) {

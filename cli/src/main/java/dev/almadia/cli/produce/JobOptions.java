@@ -66,7 +66,7 @@ final class JobOptions {
     Instant due = due();
     try {
       if (due != null) {
-        var unused = client.withDeliveryTime(topic, Record.getDefaultInstance(), due);
+        var _ = client.withDeliveryTime(topic, Record.getDefaultInstance(), due);
       }
     } catch (IllegalArgumentException e) {
       throw CliException.usage(

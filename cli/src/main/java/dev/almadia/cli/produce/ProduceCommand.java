@@ -262,7 +262,7 @@ public final class ProduceCommand extends ClientCommand {
       throw CliException.usage("--rate may not be negative");
     }
     codec = TopicConfigs.codec(compression);
-    var unused = base();
+    var _ = base();
     if (batchBytes < 1 || batchBytes > 10 << 20) {
       throw CliException.usage("--batch-bytes must be from 1 to 10MiB");
     }
@@ -415,7 +415,7 @@ public final class ProduceCommand extends ClientCommand {
       pace.await();
       long number = item.number();
       try {
-        var unused =
+        var _ =
             producer
                 .send(item.record(), item.partition())
                 .whenComplete((ack, error) -> tally.done(ack, error, number));
@@ -467,7 +467,7 @@ public final class ProduceCommand extends ClientCommand {
 
   /** What came before a bad line is good: it gets its chance first. Returns what became of it. */
   private String sendEarlier(Producer producer, DeliveryTally tally) {
-    boolean unused = producer.flush(global.timeoutOr(DELIVERY_DEFAULT));
+    boolean _ = producer.flush(global.timeoutOr(DELIVERY_DEFAULT));
     tally.flushAcks();
     return tally.all() == 0
         ? "nothing was sent"

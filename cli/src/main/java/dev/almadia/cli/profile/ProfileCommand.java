@@ -137,7 +137,7 @@ public final class ProfileCommand {
       settings.replaceAll(
           (key, value) -> key.isPath() ? Path.of(value).toAbsolutePath().toString() : value);
       profiles.write(name, settings);
-      boolean unused = profiles.logOut(name);
+      boolean _ = profiles.logOut(name);
       console.say(
           "saved "
               + profiles.file(name)

@@ -126,7 +126,7 @@ final class JobProcess {
         Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
     all.forEach(ProcessHandle::destroy);
     try {
-      boolean unused = process.waitFor(KILL_SECONDS, TimeUnit.SECONDS);
+      boolean _ = process.waitFor(KILL_SECONDS, TimeUnit.SECONDS);
     } finally {
       Stream.concat(all.stream(), process.descendants()).forEach(ProcessHandle::destroyForcibly);
     }

@@ -104,10 +104,9 @@ final class JobsCommand extends AdminCommand {
               .filter(one -> one != JobState.UNRECOGNIZED && one != JobState.JOB_STATE_UNSPECIFIED)
               .filter(one -> QueueTables.nameOf(one).equals(state))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      CliException.usage(
-                          "--state takes ready, leased, delayed, behind-key, in-transaction or dead")));
+              .orElseThrow(() ->
+                  CliException.usage(
+                      "--state takes ready, leased, delayed, behind-key, in-transaction or dead")));
     }
     return request;
   }

@@ -103,7 +103,7 @@ final class RedriveCommand extends ClientCommand {
                 + " --dead-letter TOPIC");
       }
       // A broker for development would create a deleted topic when asked for its offsets.
-      var unused = client.admin().getTopic(topic);
+      var _ = client.admin().getTopic(topic);
       if (republishes || consumerGroup != null || planned.dryRun || !maybeLeaveToBroker(client)) {
         runHere(client, found);
       }

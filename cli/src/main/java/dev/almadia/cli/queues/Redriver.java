@@ -154,7 +154,7 @@ final class Redriver {
             TransactionOptions.defaults().withOnly(source.getTopic(), source.getPartition()))) {
       letters.forEach(
           letter -> transaction.send(source.getTopic(), Objects.requireNonNull(letter.copy())));
-      var unused = transaction.commit();
+      var _ = transaction.commit();
     }
   }
 }

@@ -160,7 +160,7 @@ final class WorkCommand extends ClientCommand {
     try (hook;
         AlmadiaClient client = global.connect()) {
       // A worker would wait for ever at a wrong address.
-      var unused = client.admin().serverInfo();
+      var _ = client.admin().serverInfo();
       if (decodes) {
         var unusedToo = client.schemas().decode(topic, List.of());
       }
@@ -215,7 +215,7 @@ final class WorkCommand extends ClientCommand {
   }
 
   private void interrupt(CompletableFuture<Void> reported) {
-    var unused = worker.thenAccept(Worker::stop);
+    var _ = worker.thenAccept(Worker::stop);
     interrupted.countDown();
     console.sayLast(
         "stopping; running commands have " + Units.exactTime(grace.toMillis()) + " to finish");

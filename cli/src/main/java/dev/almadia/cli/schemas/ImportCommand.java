@@ -103,7 +103,7 @@ final class ImportCommand extends ClientCommand {
     try (AlmadiaClient client = global.connect(timeout)) {
       SchemaClient schemas = client.schemas();
       // A missing right or feature shows before the source is read.
-      var unused =
+      var _ =
           schemas.importSchemas(ImportSchemasRequest.newBuilder().setValidateOnly(true).build());
       ImportFindings findings = new ImportFindings();
       SourceRegistry source = new SourceRegistry(http, excluded, skipsUnknownSettings, findings);

@@ -159,11 +159,10 @@ public final class SchemaHints {
         .filter(topic -> !Rule.ofKeys(topic).covers(subject))
         .map(Rule::ofValues)
         .filter(values -> !values.covers(subject))
-        .ifPresent(
-            values ->
-                warn(
-                    ("topic '" + subject + "' does not use the subject '" + subject + "'; ")
-                        + ("its values use " + SchemaView.quoted(values.subject()))));
+        .ifPresent(values ->
+            warn(
+                ("topic '" + subject + "' does not use the subject '" + subject + "'; ")
+                    + ("its values use " + SchemaView.quoted(values.subject()))));
   }
 
   /** Returns advice for a key that was not found as it was typed. */
@@ -177,11 +176,10 @@ public final class SchemaHints {
   public Optional<String> forEncodedKey(EncodeResponse key) {
     return versions(key.getSubject())
         .filter(all -> all.size() > 1)
-        .map(
-            all ->
-                ("it was encoded with version " + key.getVersion() + " of ")
-                    + SchemaView.quoted(key.getSubject())
-                    + "; if it was written with another, give --key-schema-version N");
+        .map(all ->
+            ("it was encoded with version " + key.getVersion() + " of ")
+                + SchemaView.quoted(key.getSubject())
+                + "; if it was written with another, give --key-schema-version N");
   }
 
   private Optional<Topic> topic(String name) {
@@ -189,19 +187,16 @@ public final class SchemaHints {
   }
 
   private Optional<List<SchemaVersion>> versions(String subject) {
-    return lookUp(
-        () -> {
-          try {
-            return client
-                .schemas()
-                .list(ListSchemasRequest.newBuilder().setSubject(subject).build());
-          } catch (AlmadiaException e) {
-            if (!e.reason().equals("SUBJECT_NOT_FOUND")) {
-              throw e;
-            }
-            return List.of();
-          }
-        });
+    return lookUp(() -> {
+      try {
+        return client.schemas().list(ListSchemasRequest.newBuilder().setSubject(subject).build());
+      } catch (AlmadiaException e) {
+        if (!e.reason().equals("SUBJECT_NOT_FOUND")) {
+          throw e;
+        }
+        return List.of();
+      }
+    });
   }
 
   private Optional<List<String>> subjects(String prefix) {

@@ -39,10 +39,9 @@ final class SourceJson {
             .setText(text(object.get("schema"), "schema"))
             .setType(
                 Words.find(SchemaType.values(), type)
-                    .orElseThrow(
-                        () ->
-                            new IllegalArgumentException(
-                                "its type '" + type + "' is not AVRO, PROTOBUF or JSON")));
+                    .orElseThrow(() ->
+                        new IllegalArgumentException(
+                            "its type '" + type + "' is not AVRO, PROTOBUF or JSON")));
     if (has(object, "guid")) {
       schema.setGuid(text(object.get("guid"), "guid"));
     }
@@ -81,23 +80,22 @@ final class SourceJson {
     List<String> unknown = new ArrayList<>();
     object(json, "the config")
         .asMap()
-        .forEach(
-            (name, value) -> {
-              String word = value instanceof JsonPrimitive plain ? plain.getAsString() : "";
-              if (value.toString().matches("null|\"\"|\\{}|\\[]")) {
-                return;
-              }
-              String field = name.equals("compatibilityLevel") ? "compatibility" : name;
-              Optional<SubjectSetting> setting =
-                  SubjectSetting.OF_CONFIG.stream()
-                      .filter(one -> one.field().getJsonName().equals(field))
-                      .findAny();
-              if (setting.isPresent() && !setting.get().maybeSet(config, word)) {
-                unknown.add(name + "=" + word);
-              } else if (setting.isEmpty() && !value.toString().equals("false")) {
-                unknown.add(name);
-              }
-            });
+        .forEach((name, value) -> {
+          String word = value instanceof JsonPrimitive plain ? plain.getAsString() : "";
+          if (value.toString().matches("null|\"\"|\\{}|\\[]")) {
+            return;
+          }
+          String field = name.equals("compatibilityLevel") ? "compatibility" : name;
+          Optional<SubjectSetting> setting =
+              SubjectSetting.OF_CONFIG.stream()
+                  .filter(one -> one.field().getJsonName().equals(field))
+                  .findAny();
+          if (setting.isPresent() && !setting.get().maybeSet(config, word)) {
+            unknown.add(name + "=" + word);
+          } else if (setting.isEmpty() && !value.toString().equals("false")) {
+            unknown.add(name);
+          }
+        });
     return new Settings(config.build(), unknown);
   }
 

@@ -108,7 +108,7 @@ final class SourceRegistry {
     List<SubjectConfig> configs = new ArrayList<>(config(""));
     configs.addAll(flat(each(wanted, this::config, tick)));
     if (!askForMaxId()) {
-      var unused =
+      var _ =
           each(
               leftOut.stream().filter(name -> contextOf(name) == null).toList(),
               this::noteIds,
@@ -185,7 +185,7 @@ final class SourceRegistry {
   /** Some registries list the subjects of a context only when they are asked for it. */
   private void addContexts(Set<String> all) throws InterruptedException {
     Set<String> contexts = new TreeSet<>();
-    var unused = readPages("/contexts", item -> contexts.add(SourceJson.subject(item)));
+    var _ = readPages("/contexts", item -> contexts.add(SourceJson.subject(item)));
     contexts.remove(".");
     for (String context : contexts) {
       all.addAll(
@@ -210,21 +210,17 @@ final class SourceRegistry {
         counts.merge(context, 1, Integer::sum);
       }
     }
-    counts.forEach(
-        (context, count) ->
-            findings.conflict(
-                ("the context "
-                        + SchemaView.quoted(context)
-                        + " with "
-                        + Units.count(count, "subject"))
-                    + ": Almadia has no contexts; leave it out with --exclude "
-                    + ShellWords.quote(context + "*")));
+    counts.forEach((context, count) ->
+        findings.conflict(
+            ("the context " + SchemaView.quoted(context) + " with " + Units.count(count, "subject"))
+                + ": Almadia has no contexts; leave it out with --exclude "
+                + ShellWords.quote(context + "*")));
     return plain;
   }
 
   /** Whatever this does not get is fetched version by version. */
   private void prefetch(Runnable tick) throws InterruptedException {
-    var unused =
+    var _ =
         readPages(
             "/schemas?deleted=true&limit=" + SCHEMAS_IN_PAGE,
             item -> {
@@ -304,7 +300,7 @@ final class SourceRegistry {
       }
       try {
         SchemaVersion version = SourceJson.version(answer.json());
-        boolean unused =
+        boolean _ =
             keep(version.toBuilder().setSubject(key.subject()).setVersion(key.version()).build());
       } catch (IllegalArgumentException e) {
         findings.conflict(key + ": " + e.getMessage());

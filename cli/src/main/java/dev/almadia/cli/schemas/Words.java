@@ -30,10 +30,9 @@ final class Words {
 
   static <E extends Enum<E>> E parse(E[] values, String option, String typed) {
     return find(values, typed)
-        .orElseThrow(
-            () ->
-                CliException.usage(
-                    option + ": '" + typed + "' is not one of " + String.join(", ", all(values))));
+        .orElseThrow(() ->
+            CliException.usage(
+                option + ": '" + typed + "' is not one of " + String.join(", ", all(values))));
   }
 
   private static <E extends Enum<E>> Stream<E> known(E[] values) {

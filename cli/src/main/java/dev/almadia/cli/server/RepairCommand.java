@@ -171,14 +171,13 @@ public final class RepairCommand extends ConsoleCommand {
     }
     plan.replicas().stream()
         .filter(one -> !one.stateLoss().isEmpty())
-        .forEach(
-            one ->
-                notes.add(
-                    one.topic()
-                        + "/"
-                        + one.partition()
-                        + " gets a new state from its log and its segments: "
-                        + one.stateLoss()));
+        .forEach(one ->
+            notes.add(
+                one.topic()
+                    + "/"
+                    + one.partition()
+                    + " gets a new state from its log and its segments: "
+                    + one.stateLoss()));
     if (plan.mayLackMore()) {
       notes.add("the missing bytes may also have held the last writes of any other partition");
     }

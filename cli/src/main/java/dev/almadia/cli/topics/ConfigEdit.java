@@ -37,13 +37,12 @@ final class ConfigEdit {
     boolean hasKafkaNames = !TopicConfigs.KEYS.containsAll(typed.keySet());
     String kafkaNumber = hasKafkaNames ? "-?[0-9]+" : "-[12]";
     Map<String, String> own = new LinkedHashMap<>();
-    typed.forEach(
-        (key, value) -> {
-          boolean isKafkas =
-              (!TopicConfigs.KEYS.contains(key) || value.matches(kafkaNumber))
-                  && KafkaTopicConfigs.isKnown(key);
-          (isKafkas ? kafka : own).put(key, value);
-        });
+    typed.forEach((key, value) -> {
+      boolean isKafkas =
+          (!TopicConfigs.KEYS.contains(key) || value.matches(kafkaNumber))
+              && KafkaTopicConfigs.isKnown(key);
+      (isKafkas ? kafka : own).put(key, value);
+    });
     keys = new LinkedHashSet<>(own.keySet());
     settings = TopicConfigs.parse(own).toBuilder();
     own.forEach((key, value) -> (TopicConfigs.isReset(key, value) ? reset : claimed).add(key));

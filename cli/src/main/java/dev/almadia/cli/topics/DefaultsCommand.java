@@ -97,21 +97,20 @@ final class DefaultsCommand extends AdminCommand {
   private UpdateTopicDefaultsRequest request(Admin admin) {
     Map<String, String> own = new LinkedHashMap<>();
     Map<String, String> kafka = new LinkedHashMap<>();
-    config.forEach(
-        (key, value) -> {
-          Optional<String> name = KafkaTopicConfigs.clusterNameOf(key);
-          if (name.isPresent() && (!TopicConfigs.KEYS.contains(key) || value.matches("-[12]"))) {
-            kafka.put(name.get(), value);
-          } else if (!TopicConfigs.KEYS.contains(key) && KafkaTopicConfigs.isKnown(key)) {
-            throw CliException.usage(
-                "--config: "
-                    + key
-                    + " has no cluster-wide default. "
-                    + KafkaTopicConfigs.effectOf(key));
-          } else {
-            own.put(key, value);
-          }
-        });
+    config.forEach((key, value) -> {
+      Optional<String> name = KafkaTopicConfigs.clusterNameOf(key);
+      if (name.isPresent() && (!TopicConfigs.KEYS.contains(key) || value.matches("-[12]"))) {
+        kafka.put(name.get(), value);
+      } else if (!TopicConfigs.KEYS.contains(key) && KafkaTopicConfigs.isKnown(key)) {
+        throw CliException.usage(
+            "--config: "
+                + key
+                + " has no cluster-wide default. "
+                + KafkaTopicConfigs.effectOf(key));
+      } else {
+        own.put(key, value);
+      }
+    });
     TopicConfig settings = TopicConfigs.parse(own);
     var request = UpdateTopicDefaultsRequest.newBuilder().setValidateOnly(validateOnly);
     if (!kafka.isEmpty()) {

@@ -62,10 +62,8 @@ final class DeleteCommand extends ClientCommand {
         topics = topics.stream().filter(topic -> maybeDelete(admin, topic, true)).toList();
       }
       if (validateOnly) {
-        topics.forEach(
-            topic ->
-                report(
-                    topic, "valid; nothing was deleted" + AffectedQueues.describe(admin, topic)));
+        topics.forEach(topic ->
+            report(topic, "valid; nothing was deleted" + AffectedQueues.describe(admin, topic)));
         return ExitCode.OK;
       }
       if (asks) {

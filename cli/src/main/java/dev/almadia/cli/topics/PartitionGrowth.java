@@ -119,9 +119,8 @@ final class PartitionGrowth {
       List<ResolvedOffset> ends = ends();
       Map<String, Long> unread =
           unread(reading.stream().map(GroupSummary::getGroup).toList(), ends);
-      unread.forEach(
-          (group, records) ->
-              console.say("group '" + group + "' has not read " + OffsetCounts.records(records)));
+      unread.forEach((group, records) ->
+          console.say("group '" + group + "' has not read " + OffsetCounts.records(records)));
       unfinished(queues(), ends)
           .forEach(group -> console.say("queue group '" + group + "' has unfinished records"));
     } catch (AlmadiaException e) {
@@ -135,13 +134,10 @@ final class PartitionGrowth {
   static List<String> limitWarnings(List<GroupSummary> groups, int added) {
     return groups.stream()
         .filter(group -> group.getPartitions() + added > FrozenLimits.PARTITIONS_OF_GROUP_MAX)
-        .map(
-            group ->
-                "warning: group '%s' cannot consume the new partitions; it has %s, and its limit is %s"
-                    .formatted(
-                        group.getGroup(),
-                        group.getPartitions(),
-                        FrozenLimits.PARTITIONS_OF_GROUP_MAX))
+        .map(group ->
+            "warning: group '%s' cannot consume the new partitions; it has %s, and its limit is %s"
+                .formatted(
+                    group.getGroup(), group.getPartitions(), FrozenLimits.PARTITIONS_OF_GROUP_MAX))
         .toList();
   }
 
@@ -192,12 +188,11 @@ final class PartitionGrowth {
     Predicate<QueuePartition> isBehind =
         one -> isBehind(one, endOffsets.getOrDefault(one.getPartition(), 0L));
     return groups.stream()
-        .filter(
-            group ->
-                admin.queues().get(group).getQueuesList().stream()
-                    .filter(queue -> queue.getTopic().equals(before.getTopic()))
-                    .flatMap(queue -> queue.getPartitionsList().stream())
-                    .anyMatch(isBehind))
+        .filter(group ->
+            admin.queues().get(group).getQueuesList().stream()
+                .filter(queue -> queue.getTopic().equals(before.getTopic()))
+                .flatMap(queue -> queue.getPartitionsList().stream())
+                .anyMatch(isBehind))
         .toList();
   }
 

@@ -32,16 +32,15 @@ public final class RestoredTopics {
     boolean isRebuilt = topics.stream().anyMatch(topic -> topic.getRebuiltPartitionsCount() > 0);
     String records = isRebuilt ? OffsetCounts.heading("RECORDS") : "RECORDS";
     Table table = new Table("TOPIC", "PARTITIONS", records, "SIZE", "NEWEST RECORD");
-    topics.forEach(
-        topic ->
-            table.row(
-                topic.getTopic(),
-                topic.getPartitions(),
-                topic.getRecords(),
-                Units.bytes(topic.getBytes()),
-                topic.getNewestAppendMs() == 0
-                    ? (topic.getGapsCount() == 0 ? "none is in object storage" : "none is left")
-                    : Units.instant(topic.getNewestAppendMs())));
+    topics.forEach(topic ->
+        table.row(
+            topic.getTopic(),
+            topic.getPartitions(),
+            topic.getRecords(),
+            Units.bytes(topic.getBytes()),
+            topic.getNewestAppendMs() == 0
+                ? (topic.getGapsCount() == 0 ? "none is in object storage" : "none is left")
+                : Units.instant(topic.getNewestAppendMs())));
     return table;
   }
 
@@ -117,13 +116,10 @@ public final class RestoredTopics {
               + "' at once; to keep them, "
               + (isCreated ? "delete it and restore it again with " : "add ")
               + topic.getExpiredByList().stream()
-                  .map(
-                      key ->
-                          "--config "
-                              + key
-                              + (key.equals(TopicConfigs.RETENTION_TIME)
-                                  ? "=forever"
-                                  : "=unlimited"))
+                  .map(key ->
+                      "--config "
+                          + key
+                          + (key.equals(TopicConfigs.RETENTION_TIME) ? "=forever" : "=unlimited"))
                   .collect(Collectors.joining(" ")));
     }
     return !expired.isEmpty();
@@ -136,7 +132,7 @@ public final class RestoredTopics {
           "keep the source in the object store until 'almadia topics describe' shows nothing left to copy");
     }
     TopicWarnings.ofRestore(topics).forEach(console::say);
-    boolean unused = sayRetention(topics, isCreated, console);
+    boolean _ = sayRetention(topics, isCreated, console);
     int exitCode = exitCode(topics, console);
     if (topics.stream().anyMatch(RestoredTopics::hasLostObject)) {
       console.say(
@@ -147,10 +143,9 @@ public final class RestoredTopics {
 
   private static boolean hasLostObject(RestoredTopic topic) {
     return topic.getGapsList().stream()
-        .anyMatch(
-            gap ->
-                gap.getToOffset() > 0
-                    && !topic.getRebuiltPartitionsList().contains(gap.getPartition()));
+        .anyMatch(gap ->
+            gap.getToOffset() > 0
+                && !topic.getRebuiltPartitionsList().contains(gap.getPartition()));
   }
 
   /**

@@ -213,9 +213,8 @@ public final class TopicConfigs {
   public static List<String> wordsOf(String key) {
     return Stream.of(HELP.split("%n", -1))
         .filter(line -> line.startsWith(key + "="))
-        .map(
-            line ->
-                line.replaceAll(".*=| .*", "") + (key.equals(RETENTION_GROUP) ? "" : "|" + DEFAULT))
+        .map(line ->
+            line.replaceAll(".*=| .*", "") + (key.equals(RETENTION_GROUP) ? "" : "|" + DEFAULT))
         .flatMap(values -> Stream.of(values.split("\\|", -1)))
         .filter(word -> word.matches("[a-z0-9]+"))
         .toList();

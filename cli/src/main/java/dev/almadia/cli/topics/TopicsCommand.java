@@ -191,7 +191,7 @@ public final class TopicsCommand {
       }
       if (source != null) {
         // Kafka's names depend on the topic's other settings, which only the object store knows.
-        TopicConfig unused = TopicConfigs.parse(config);
+        TopicConfig _ = TopicConfigs.parse(config);
       }
       ConfigEdit edit = new ConfigEdit(config);
       try (AlmadiaClient client = global.connect()) {
@@ -324,12 +324,11 @@ public final class TopicsCommand {
       TopicConfigs.show(found.getConfig())
           .forEach((key, value) -> table.row(key, value, sourceOf(key, found)));
       new TreeMap<>(found.getLabelsMap())
-          .forEach(
-              (key, value) ->
-                  table.row(
-                      "label " + key,
-                      KafkaLabels.show(key, value, found.getConfig()),
-                      found.getSources().getClusterList().contains(key) ? "cluster" : ""));
+          .forEach((key, value) ->
+              table.row(
+                  "label " + key,
+                  KafkaLabels.show(key, value, found.getConfig()),
+                  found.getSources().getClusterList().contains(key) ? "cluster" : ""));
       table
           .row("created", Timestamps.toString(found.getCreateTime()), "")
           .row("topic id", found.getTopicId(), "")

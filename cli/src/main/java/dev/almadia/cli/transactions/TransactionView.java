@@ -77,11 +77,10 @@ public final class TransactionView {
       TopicPartition partition, List<TransactionInfo> transactions, int columnsMax) {
     List<TransactionInfo> holders =
         transactions.stream()
-            .filter(
-                one ->
-                    one.getStagedList().stream()
-                        .map(StagedRecords::getSource)
-                        .anyMatch(partition::equals))
+            .filter(one ->
+                one.getStagedList().stream()
+                    .map(StagedRecords::getSource)
+                    .anyMatch(partition::equals))
             .sorted(Comparator.comparingLong(TransactionInfo::getBeginTimeMs))
             .toList();
     if (holders.isEmpty()) {

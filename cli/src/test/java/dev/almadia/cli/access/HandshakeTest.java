@@ -77,13 +77,12 @@ class HandshakeTest {
             "not valid for 127.0.0.2",
             serve(ours, "127.0.0.1", Duration.ofHours(-1)),
             "renew it")
-        .forEach(
-            (server, cause) -> {
-              for (String command :
-                  List.of("topics create a", "produce a", "consume a -g g", "cluster watch")) {
-                run(command, server).refuses(ExitCode.AUTH, "TLS handshake failed", cause);
-              }
-            });
+        .forEach((server, cause) -> {
+          for (String command :
+              List.of("topics create a", "produce a", "consume a -g g", "cluster watch")) {
+            run(command, server).refuses(ExitCode.AUTH, "TLS handshake failed", cause);
+          }
+        });
   }
 
   @Test

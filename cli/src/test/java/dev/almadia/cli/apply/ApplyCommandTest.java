@@ -157,12 +157,12 @@ class ApplyCommandTest {
   void anExportRecreatesTheTopic() {
     apply(
             """
-        original:
-          config: {durability: buffered, max.batch.bytes: 2MB, compression: none, dedup.window: 1500ms,
-            retention.time: forever, retention.bytes: 3000000000001, retention.records: 7,
-            retention.group: "null", retention.group.max.bytes: 2GiB}
-          labels: {"<<": "~", empty: "", "a: b": "#é"}
-        """,
+            original:
+              config: {durability: buffered, max.batch.bytes: 2MB, compression: none, dedup.window: 1500ms,
+                retention.time: forever, retention.bytes: 3000000000001, retention.records: 7,
+                retention.group: "null", retention.group.max.bytes: 2GiB}
+              labels: {"<<": "~", empty: "", "a: b": "#é"}
+            """,
             "")
         .succeeds();
 

@@ -50,13 +50,13 @@ class TopicFilesTest {
     var topics =
         read(
             """
-        topics:
-          null:
-          007:
-          no:
-            config: {dedup.window: off}
-            labels: {on: NO, version: 1.10, at: 9:30, day: 2026-01-02, quoted: "null", gone: null}
-        """);
+            topics:
+              null:
+              007:
+              no:
+                config: {dedup.window: off}
+                labels: {on: NO, version: 1.10, at: 9:30, day: 2026-01-02, quoted: "null", gone: null}
+            """);
 
     assertThat(topics).containsOnlyKeys("null", "007", "no");
     assertThat(topics.get("no").labelsOver(Map.of("gone", "x")))

@@ -76,21 +76,19 @@ class DirectMembersTest {
     return CLUSTER
         .metrics(LEADER)
         .lines()
-        .filter(
-            line ->
-                line.startsWith("almadia_grpc_server_calls_seconds_count")
-                    && line.contains("FetchPartitions"))
+        .filter(line ->
+            line.startsWith("almadia_grpc_server_calls_seconds_count")
+                && line.contains("FetchPartitions"))
         .toList();
   }
 
   private void produceUntilReadDirectly() throws IOException {
     List<String> before = fetchesAtLeader();
     await()
-        .until(
-            () -> {
-              produce(5);
-              return !fetchesAtLeader().equals(before);
-            });
+        .until(() -> {
+          produce(5);
+          return !fetchesAtLeader().equals(before);
+        });
   }
 
   private List<Long> offsets(int partition) {
@@ -110,11 +108,10 @@ class DirectMembersTest {
     CountDownLatch revoking = new CountDownLatch(1);
     CountDownLatch killed = new CountDownLatch(1);
     ConsumerOptions slowToLeave =
-        options.withOnRevoke(
-            partition -> {
-              revoking.countDown();
-              Uninterruptibles.awaitUninterruptibly(killed, HANG);
-            });
+        options.withOnRevoke(partition -> {
+          revoking.countDown();
+          Uninterruptibles.awaitUninterruptibly(killed, HANG);
+        });
     try (GroupConsumer first = client.consumer(slowToLeave, handled::add)) {
       produceUntilReadDirectly();
       try (GroupConsumer second = client.consumer(options, handled::add)) {

@@ -88,14 +88,13 @@ class FetchOptionsTest {
     String second = CLUSTER.servers().split(",")[1];
     // What a replica has not heard of yet is read at the leader.
     await()
-        .untilAsserted(
-            () -> {
-              Cli.Run near =
-                  run(cli, second, "consume orders -O start --until-end --max-staleness 1m --meta")
-                      .succeeds();
-              assertThat(near.out().lines()).hasSize(8);
-              assertThat(near.err()).containsPattern(NEAR);
-            });
+        .untilAsserted(() -> {
+          Cli.Run near =
+              run(cli, second, "consume orders -O start --until-end --max-staleness 1m --meta")
+                  .succeeds();
+          assertThat(near.out().lines()).hasSize(8);
+          assertThat(near.err()).containsPattern(NEAR);
+        });
   }
 
   private static Cli.Run run(Cli cli, String servers, String line) {

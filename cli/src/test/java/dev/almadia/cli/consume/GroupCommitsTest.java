@@ -60,13 +60,12 @@ class GroupCommitsTest {
   void aTransactionFailsWithARecordThatItsHandlerSentOutsideIt() {
     try (AlmadiaClient client = CLUSTER.connect(CLUSTER.servers());
         ExactlyOnceConsumer consumer = client.exactlyOnce(groupOf("once"))) {
-      assertThatThrownBy(
-              () ->
-                  consumer.process(
-                      HANG,
-                      (record, output) -> {
-                        var unused = client.send("missing", null, "x").exceptionally(why -> null);
-                      }))
+      assertThatThrownBy(() ->
+              consumer.process(
+                  HANG,
+                  (record, output) -> {
+                    var unused = client.send("missing", null, "x").exceptionally(why -> null);
+                  }))
           .hasMessageContaining("missing");
       await().until(() -> consumer.process(HANG, (record, output) -> {}) == 1);
     }

@@ -343,11 +343,10 @@ class GroupConsumeTest {
             "bc",
             "gaps -g tail --from -2",
             "cd")
-        .forEach(
-            (options, keys) ->
-                assertThat(CLUSTER.run("consume -f %k --until-end " + options, "").succeeds().out())
-                    .as(options)
-                    .isEqualTo(keys));
+        .forEach((options, keys) ->
+            assertThat(CLUSTER.run("consume -f %k --until-end " + options, "").succeeds().out())
+                .as(options)
+                .isEqualTo(keys));
     assertThat(CLUSTER.run("consume gap? -g tails --from -3 -n 1 -f %k", "").succeeds().out())
         .isEqualTo("b");
   }

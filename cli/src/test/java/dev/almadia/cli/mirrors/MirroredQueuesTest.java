@@ -97,15 +97,14 @@ class MirroredQueuesTest {
     QueueClient jobs = site.client.queue(name, name);
     List<Long> offsets = new ArrayList<>();
     Hang.await()
-        .until(
-            () -> {
-              for (var job :
-                  jobs.receive(count - offsets.size(), Duration.ofSeconds(1)).getRecordsList()) {
-                jobs.accept(job.getLease());
-                offsets.add(job.getOffset());
-              }
-              return offsets.size() == count;
-            });
+        .until(() -> {
+          for (var job :
+              jobs.receive(count - offsets.size(), Duration.ofSeconds(1)).getRecordsList()) {
+            jobs.accept(job.getLease());
+            offsets.add(job.getOffset());
+          }
+          return offsets.size() == count;
+        });
     return offsets;
   }
 }

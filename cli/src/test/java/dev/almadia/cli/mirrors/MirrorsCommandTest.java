@@ -84,12 +84,8 @@ class MirrorsCommandTest {
     target.write("orders", "k:f", "k:g");
     target.run(back + source.kafka).refuses(ExitCode.PRECONDITION, "other records on Kafka");
     Hang.await()
-        .until(
-            () ->
-                target
-                    .run("doctor -o json")
-                    .out()
-                    .contains("taken the offsets 3:6 of partition 0"));
+        .until(() ->
+            target.run("doctor -o json").out().contains("taken the offsets 3:6 of partition 0"));
   }
 
   @Test
@@ -143,14 +139,12 @@ class MirrorsCommandTest {
 
       var held = producer.send(new ProducerRecord<>("undecided", "held"));
       Hang.await()
-          .until(
-              () ->
-                  held.isDone()
-                      || producer.metrics().values().stream()
-                          .anyMatch(
-                              one ->
-                                  one.metricName().name().equals("record-retry-total")
-                                      && (double) one.metricValue() > 0));
+          .until(() ->
+              held.isDone()
+                  || producer.metrics().values().stream()
+                      .anyMatch(one ->
+                          one.metricName().name().equals("record-retry-total")
+                              && (double) one.metricValue() > 0));
       target.out("mirrors promote undecided --all --force --yes");
       assertThat(held.get().offset()).isEqualTo(2);
     }
@@ -170,9 +164,8 @@ class MirrorsCommandTest {
             "mirrors delete fixed")) {
       assertThat(target.run(line))
           .as(line)
-          .matches(
-              run ->
-                  run.exitCode() == ExitCode.PRECONDITION && run.err().contains("TOPIC_MIRRORED"));
+          .matches(run ->
+              run.exitCode() == ExitCode.PRECONDITION && run.err().contains("TOPIC_MIRRORED"));
     }
 
     target.out("topics alter fixed --config durability=buffered");
@@ -229,12 +222,11 @@ class MirrorsCommandTest {
     source.run("produce " + topic + " --from-json", removed + "\n").succeeds();
     source.write(topic, "c:1");
     Hang.await()
-        .until(
-            () -> {
-              source.out("partitions compact " + topic);
-              return source.read(topic + " --offset start").stream()
-                  .noneMatch(one -> one.startsWith("2="));
-            });
+        .until(() -> {
+          source.out("partitions compact " + topic);
+          return source.read(topic + " --offset start").stream()
+              .noneMatch(one -> one.startsWith("2="));
+        });
     target.out(
         "mirrors create " + topic + " --adopt --topics " + topic + " --from " + source.kafka);
     Hang.await()
@@ -395,10 +387,9 @@ class MirrorsCommandTest {
     String restore = "topics create restored --restore-from gaps";
     // Two markers, the aborted record and the filler count too.
     Hang.await()
-        .untilAsserted(
-            () ->
-                assertThat(source.run(restore + " --dry-run -o json").out())
-                    .containsPattern("\"records\": ?\"?7\\b"));
+        .untilAsserted(() ->
+            assertThat(source.run(restore + " --dry-run -o json").out())
+                .containsPattern("\"records\": ?\"?7\\b"));
     Hang.await()
         .until(
             () -> source.client.admin().getPartition("gaps", 0),
@@ -424,14 +415,13 @@ class MirrorsCommandTest {
     QueueClient jobs = site.client.queue(queue, topic);
     List<Long> leased = new ArrayList<>();
     Hang.await()
-        .until(
-            () -> {
-              for (var job : jobs.receive(10, Duration.ofSeconds(1)).getRecordsList()) {
-                leased.add(job.getOffset());
-                jobs.accept(job.getLease());
-              }
-              return leased.contains(SKIP + 8);
-            });
+        .until(() -> {
+          for (var job : jobs.receive(10, Duration.ofSeconds(1)).getRecordsList()) {
+            leased.add(job.getOffset());
+            jobs.accept(job.getLease());
+          }
+          return leased.contains(SKIP + 8);
+        });
     assertThat(leased).containsExactly(1L, 4L, SKIP + 8);
     site.out("queues delete " + queue + " --yes");
   }
@@ -453,13 +443,12 @@ class MirrorsCommandTest {
         new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(partition));
       Hang.await()
-          .until(
-              () -> {
-                consumer
-                    .poll(Duration.ofMillis(100))
-                    .forEach(one -> read.add(one.offset() + "=" + one.value()));
-                return consumer.position(partition) == SKIP + 9;
-              });
+          .until(() -> {
+            consumer
+                .poll(Duration.ofMillis(100))
+                .forEach(one -> read.add(one.offset() + "=" + one.value()));
+            return consumer.position(partition) == SKIP + 9;
+          });
     }
     return read;
   }

@@ -208,16 +208,14 @@ class ClientTracingTest {
     send(client, "in", Record.getDefaultInstance());
 
     try (ExactlyOnceConsumer consumer = client.exactlyOnce(ConsumerOptions.of("e", "in"))) {
-      assertThatThrownBy(
-              () ->
-                  until(
-                      () ->
-                          consumer.process(
-                                  WAIT,
-                                  (record, output) -> {
-                                    throw new ArithmeticException();
-                                  })
-                              > 0))
+      assertThatThrownBy(() ->
+              until(() ->
+                  consumer.process(
+                          WAIT,
+                          (record, output) -> {
+                            throw new ArithmeticException();
+                          })
+                      > 0))
           .isInstanceOf(ArithmeticException.class);
       until(() -> consumer.process(WAIT, (record, output) -> output.send("out", "k", "v")) > 0);
     }

@@ -141,15 +141,13 @@ class ClientTransactionsTest {
     ConsumerOptions options = ConsumerOptions.of("workers", "jobs").withPollRecords(1);
     try (ExactlyOnceConsumer consumer = client.exactlyOnce(options)) {
 
-      assertThatThrownBy(
-              () ->
-                  consumer.process(
-                      HANG,
-                      copyTo("results")
-                          .andThen(
-                              (job, out) -> {
-                                throw new ArithmeticException();
-                              })))
+      assertThatThrownBy(() ->
+              consumer.process(
+                  HANG,
+                  copyTo("results")
+                      .andThen((job, out) -> {
+                        throw new ArithmeticException();
+                      })))
           .isInstanceOf(ArithmeticException.class);
       assertThatThrownBy(() -> consumer.process(HANG, copyTo("missing")))
           .hasMessageContaining("missing");

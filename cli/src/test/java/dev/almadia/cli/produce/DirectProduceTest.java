@@ -100,15 +100,14 @@ class DirectProduceTest {
         if (chunk != null) {
           chunk
               .records()
-              .forEach(
-                  each -> {
-                    int number = Integer.parseInt(each.record().getValue().toStringUtf8());
-                    if (seen.add(number)) {
-                      read.computeIfAbsent(
-                              each.record().getKey().toStringUtf8(), key -> new ArrayList<>())
-                          .add(number);
-                    }
-                  });
+              .forEach(each -> {
+                int number = Integer.parseInt(each.record().getValue().toStringUtf8());
+                if (seen.add(number)) {
+                  read.computeIfAbsent(
+                          each.record().getKey().toStringUtf8(), key -> new ArrayList<>())
+                      .add(number);
+                }
+              });
         }
       }
     }

@@ -71,13 +71,12 @@ class EvictedProducerTest {
       for (int first = 0; first < FrozenLimits.TRANSIENT_PRODUCERS_MAX; first += 50) {
         Futures.allAsList(
                 IntStream.range(first, first + 50)
-                    .mapToObj(
-                        i ->
-                            stub.openProducer(
-                                OpenProducerRequest.newBuilder()
-                                    .setTopic("logs")
-                                    .setProducerId("~cron" + i)
-                                    .build()))
+                    .mapToObj(i ->
+                        stub.openProducer(
+                            OpenProducerRequest.newBuilder()
+                                .setTopic("logs")
+                                .setProducerId("~cron" + i)
+                                .build()))
                     .toList())
             .get();
       }

@@ -259,18 +259,17 @@ class QueuesTest {
   @Test
   void aJobIsAcceptedOnlyWithItsTransaction() {
     create("", "a");
-    drain(
-        job -> {
-          try (Transaction transaction = client.transaction()) {
-            transaction.send("sent", name, "delivery " + job.deliveryCount());
-            transaction.accept(job);
-            if (job.deliveryCount() == 2) {
-              throw new IOException("before the commit");
-            } else if (job.deliveryCount() > 2) {
-              var unused = transaction.commitAsync();
-            }
-          }
-        });
+    drain(job -> {
+      try (Transaction transaction = client.transaction()) {
+        transaction.send("sent", name, "delivery " + job.deliveryCount());
+        transaction.accept(job);
+        if (job.deliveryCount() == 2) {
+          throw new IOException("before the commit");
+        } else if (job.deliveryCount() > 2) {
+          var unused = transaction.commitAsync();
+        }
+      }
+    });
     assertThat(sent()).containsExactly("delivery 3");
     assertThat(stats().getAccepted()).isEqualTo(1);
   }
@@ -297,11 +296,10 @@ class QueuesTest {
     createOn("--partitions 3", "", "a", "b", "c", "d", "e", "f", "g", "h");
     List<String> ran = new CopyOnWriteArrayList<>();
     CyclicBarrier allLeased = new CyclicBarrier(8, () -> CLUSTER.kill(1));
-    drain(
-        job -> {
-          ran.add(job.valueText());
-          allLeased.await();
-        });
+    drain(job -> {
+      ran.add(job.valueText());
+      allLeased.await();
+    });
     CLUSTER.restart(1);
     assertThat(ran).hasSize(8).doesNotHaveDuplicates();
     assertThat(stats().getAccepted()).isEqualTo(8);
@@ -316,10 +314,9 @@ class QueuesTest {
             .succeeds();
     assertThat(run.out()).contains("\"accepted\":1,\"released\":2,\"rejected\":1,\"returned\":0");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(run("consume dead --offset start --until-end").out())
-                    .contains("exit code 65", "exit code 3"));
+        .untilAsserted(() ->
+            assertThat(run("consume dead --offset start --until-end").out())
+                .contains("exit code 65", "exit code 3"));
   }
 
   @Test
@@ -343,10 +340,9 @@ class QueuesTest {
                 .err())
         .contains("retention.group", "1 released");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(run("consume dead --offset start --until-end").out())
-                    .contains("cannot be postponed", "retention.group"));
+        .untilAsserted(() ->
+            assertThat(run("consume dead --offset start --until-end").out())
+                .contains("cannot be postponed", "retention.group"));
   }
 
   @Test
@@ -366,13 +362,12 @@ class QueuesTest {
         .plain(work("--until-empty", script("printf '%05000d no mailbox\\n' 0 >&2; exit 4")))
         .succeeds();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(run("consume dead --offset start --until-end").out())
-                    .contains(
-                        "The job exceeded its time limit of 0.1 s",
-                        "exit code 4: 000",
-                        "0 no mailbox"));
+        .untilAsserted(() ->
+            assertThat(run("consume dead --offset start --until-end").out())
+                .contains(
+                    "The job exceeded its time limit of 0.1 s",
+                    "exit code 4: 000",
+                    "0 no mailbox"));
   }
 
   @Test
@@ -509,12 +504,11 @@ class QueuesTest {
 
   private void awaitLetters(int count) {
     await()
-        .until(
-            () ->
-                run("queues redrive # --dry-run -o jsonl")
-                    .succeeds()
-                    .out()
-                    .contains("\"left\":" + count + "}"));
+        .until(() ->
+            run("queues redrive # --dry-run -o jsonl")
+                .succeeds()
+                .out()
+                .contains("\"left\":" + count + "}"));
   }
 
   @Test

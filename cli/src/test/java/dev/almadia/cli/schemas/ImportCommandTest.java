@@ -79,14 +79,13 @@ class ImportCommandTest {
 
   private static List<String> linesOf(String prefix) {
     return here(prefix).stream()
-        .map(
-            one ->
-                one.getSubject()
-                    + " "
-                    + one.getVersion()
-                    + " "
-                    + one.getSchema().getId()
-                    + (one.getDeleted() ? " deleted" : ""))
+        .map(one ->
+            one.getSubject()
+                + " "
+                + one.getVersion()
+                + " "
+                + one.getSchema().getId()
+                + (one.getDeleted() ? " deleted" : ""))
         .toList();
   }
 
@@ -158,14 +157,9 @@ class ImportCommandTest {
     source.pageItemsMax = 300;
     source.add("paged-a", 1, 10_000, MONEY, "");
     IntStream.rangeClosed(1, 1_100)
-        .forEach(
-            n ->
-                source.add(
-                    "paged-b",
-                    n,
-                    10_000 + n,
-                    PRICED.replace("Priced", "P" + n),
-                    money("paged-a", 1)));
+        .forEach(n ->
+            source.add(
+                "paged-b", n, 10_000 + n, PRICED.replace("Priced", "P" + n), money("paged-a", 1)));
 
     assertThat(importIt("--dry-run").succeeds().out())
         .startsWith("1,101 versions of 2 subjects would be copied with");

@@ -33,11 +33,8 @@ class ImportPlanTest {
     ImportPlan plan =
         plan(
             IntStream.rangeClosed(1, count)
-                .mapToObj(
-                    n ->
-                        n == count
-                            ? version("s" + n, n, "")
-                            : version("s" + n, n, "", "s" + (n + 1)))
+                .mapToObj(n ->
+                    n == count ? version("s" + n, n, "") : version("s" + n, n, "", "s" + (n + 1)))
                 .toArray(SchemaVersion[]::new));
     assertThat(plan.versions())
         .hasSize(count)

@@ -32,11 +32,10 @@ class LogPatternTest {
     assertThat(logged).doesNotContainPattern("[\\p{Cc}\\p{Cf}&&[^\\t\\n]]");
     assertThat(logged.split("\n")[0]).contains("ERROR X").endsWith("INFO forged");
     assertThat(logged.lines().skip(1))
-        .allMatch(
-            line ->
-                line.startsWith("\t")
-                    || line.startsWith("Caused by: ")
-                    || line.startsWith("java.lang.IllegalStateException: a"));
+        .allMatch(line ->
+            line.startsWith("\t")
+                || line.startsWith("Caused by: ")
+                || line.startsWith("java.lang.IllegalStateException: a"));
     assertThat(logged.split("IllegalStateException", -1)).as("one stack trace").hasSize(2);
   }
 

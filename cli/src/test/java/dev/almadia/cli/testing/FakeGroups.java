@@ -39,16 +39,15 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     ListGroupsResponse.Builder page = ListGroupsResponse.newBuilder();
     groups.values().stream()
         .filter(group -> group.getGroup().contains(request.getFilter()))
-        .forEach(
-            group ->
-                page.addGroups(
-                    GroupSummary.newBuilder()
-                        .setGroup(group.getGroup())
-                        .setState(group.getState())
-                        .setKafkaProtocolType(group.getKafkaProtocolType())
-                        .setMembers(group.getMembersCount())
-                        .setPartitions(group.getPartitionsCount())
-                        .setCoordinatorBrokerId(group.getCoordinatorBrokerId())));
+        .forEach(group ->
+            page.addGroups(
+                GroupSummary.newBuilder()
+                    .setGroup(group.getGroup())
+                    .setState(group.getState())
+                    .setKafkaProtocolType(group.getKafkaProtocolType())
+                    .setMembers(group.getMembersCount())
+                    .setPartitions(group.getPartitionsCount())
+                    .setCoordinatorBrokerId(group.getCoordinatorBrokerId())));
     FakeCluster.answer(out, page.build());
   }
 

@@ -118,11 +118,10 @@ public final class FakeLog {
       }
       log.add(list.get(i));
     }
-    results.forEach(
-        (to, result) ->
-            followers
-                .getOrDefault(topic + "/" + to, List.of())
-                .forEach(out -> send(out, topic, to, result.getFirstOffset(), end(topic, to))));
+    results.forEach((to, result) ->
+        followers
+            .getOrDefault(topic + "/" + to, List.of())
+            .forEach(out -> send(out, topic, to, result.getFirstOffset(), end(topic, to))));
     return results.values().stream().map(PartitionResult.Builder::build).toList();
   }
 

@@ -67,11 +67,10 @@ class TieringCommandsTest {
     run(read + " -p 1").refuses(ExitCode.NOT_FOUND, "partitions 0 to 0");
     // A segment can be read from the store before its leader has committed the upload.
     await()
-        .untilAsserted(
-            () ->
-                assertThat(out("topics describe orders"))
-                    .contains("in the object store")
-                    .containsPattern("tiering.lag +1s"));
+        .untilAsserted(() ->
+            assertThat(out("topics describe orders"))
+                .contains("in the object store")
+                .containsPattern("tiering.lag +1s"));
     assertThat(out("partitions verify orders --store")).containsPattern("0 +yes");
     assertThat(out("topics create copy --restore-from orders")).containsPattern("copy +1 +3 ");
     assertThat(out("consume copy -O start:end -f %o=%v,")).isEqualTo("0=1,1=2,2=3,");

@@ -308,11 +308,10 @@ class TopicGrowthTest {
 
       grow("live", 3);
 
-      eventually(
-          () -> {
-            transact("live");
-            return ends("live").get(2) > 0;
-          });
+      eventually(() -> {
+        transact("live");
+        return ends("live").get(2) > 0;
+      });
       for (Producer producer : List.of(unnamed, named)) {
         eventually(() -> send(producer, "b").stream().anyMatch(ack -> ack.partition() == 2));
       }
@@ -335,14 +334,13 @@ class TopicGrowthTest {
     }
     grow("fenced", 3);
 
-    assertThatThrownBy(
-            () ->
-                client.produce(
-                    batch("fenced", "z")
-                        .setPartition(2)
-                        .setProducerId("p")
-                        .setFirstSequence(1)
-                        .build()))
+    assertThatThrownBy(() ->
+            client.produce(
+                batch("fenced", "z")
+                    .setPartition(2)
+                    .setProducerId("p")
+                    .setFirstSequence(1)
+                    .build()))
         .isInstanceOfSatisfying(
             AlmadiaException.class, e -> assertThat(e.reason()).isEqualTo("PRODUCER_FENCED"));
   }
@@ -380,23 +378,18 @@ class TopicGrowthTest {
       grow("read", 3);
       client.produce(batch("read", "a").setPartition(2).build());
 
-      eventually(
-          () -> {
-            Subscription.Chunk chunk = all.poll(POLL);
-            return chunk != null && chunk.records().size() == KEYS;
-          });
+      eventually(() -> {
+        Subscription.Chunk chunk = all.poll(POLL);
+        return chunk != null && chunk.records().size() == KEYS;
+      });
     }
     try (GroupConsumer second = client.consumer(latest)) {
-      eventually(
-          () ->
-              second.poll(POLL).stream()
-                  .anyMatch(one -> one.partition() == 2 && one.offset() == 0));
+      eventually(() ->
+          second.poll(POLL).stream().anyMatch(one -> one.partition() == 2 && one.offset() == 0));
       grow("read", 4);
       client.produce(batch("read", "b").setPartition(3).build());
-      eventually(
-          () ->
-              second.poll(POLL).stream()
-                  .anyMatch(one -> one.partition() == 3 && one.offset() == 0));
+      eventually(() ->
+          second.poll(POLL).stream().anyMatch(one -> one.partition() == 3 && one.offset() == 0));
     }
   }
 

@@ -106,20 +106,17 @@ class TransactionsCommandTest {
 
     // A partition that is changing its leader is left out of a listing.
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(out("transactions list"))
-                  .containsPattern(id + " +open +producer orders-writer +2 +2 ");
-              assertThat(out("transactions list orders -o jsonl"))
-                  .hasLineCount(1)
-                  .contains(id, "TRANSACTION_STATE_OPEN");
-              assertThat(out("transactions describe " + id))
-                  .contains("epoch", "orders/0", "orders/1");
-              assertThat(out("partitions describe orders 1"))
-                  .contains("leader", "SINCE", "DEADLINE", id);
-              assertThat(run("doctor").out())
-                  .containsPattern("transactions +ok +[1-9] in progress");
-            });
+        .untilAsserted(() -> {
+          assertThat(out("transactions list"))
+              .containsPattern(id + " +open +producer orders-writer +2 +2 ");
+          assertThat(out("transactions list orders -o jsonl"))
+              .hasLineCount(1)
+              .contains(id, "TRANSACTION_STATE_OPEN");
+          assertThat(out("transactions describe " + id)).contains("epoch", "orders/0", "orders/1");
+          assertThat(out("partitions describe orders 1"))
+              .contains("leader", "SINCE", "DEADLINE", id);
+          assertThat(run("doctor").out()).containsPattern("transactions +ok +[1-9] in progress");
+        });
     assertThat(out("partitions describe orders 2")).doesNotContain("TRANSACTION");
     assertThat(run("partitions describe .groups 0").succeeds().err()).isEmpty();
   }
@@ -193,10 +190,8 @@ class TransactionsCommandTest {
     member.sendMessage(open.build());
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(out("groups describe counter"))
-                    .contains("exactly once (1 of 1 member)"));
+        .untilAsserted(() ->
+            assertThat(out("groups describe counter")).contains("exactly once (1 of 1 member)"));
     member.halfClose();
   }
 

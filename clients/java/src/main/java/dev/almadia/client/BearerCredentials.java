@@ -37,16 +37,15 @@ final class BearerCredentials extends CallCredentials {
       RequestInfo request, Executor executor, MetadataApplier applier) {
     var unused =
         lookup(executor)
-            .whenComplete(
-                (token, error) -> {
-                  if (error != null) {
-                    applier.fail(statusOf(error));
-                    return;
-                  }
-                  Metadata headers = new Metadata();
-                  headers.put(AUTHORIZATION, "Bearer " + token);
-                  applier.apply(headers);
-                });
+            .whenComplete((token, error) -> {
+              if (error != null) {
+                applier.fail(statusOf(error));
+                return;
+              }
+              Metadata headers = new Metadata();
+              headers.put(AUTHORIZATION, "Bearer " + token);
+              applier.apply(headers);
+            });
   }
 
   private synchronized CompletableFuture<String> lookup(Executor executor) {

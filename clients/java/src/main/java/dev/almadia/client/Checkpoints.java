@@ -152,6 +152,7 @@ final class Checkpoints {
   }
 
   /** The partition whose work has sent a record; null if it is none of this member. */
+  @SuppressWarnings("ReferenceEquality")
   private @Nullable TopicPartition sourceOf(@Nullable Object sender) {
     return sender instanceof Sender known && known.member == token ? known.source : null;
   }

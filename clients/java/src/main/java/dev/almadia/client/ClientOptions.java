@@ -187,12 +187,14 @@ public final class ClientOptions {
     return values.tls;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   ProducerOptions withListener(ProducerOptions options) {
     return options.listener() == ProducerListener.NONE
         ? options.withListener(values.producerListener)
         : options;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   ConsumerOptions withListener(ConsumerOptions options) {
     return options.listener() == ConsumerListener.NONE
         ? options.withListener(values.consumerListener)

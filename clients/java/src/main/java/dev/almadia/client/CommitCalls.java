@@ -67,12 +67,11 @@ final class CommitCalls {
   void commit(@Nullable Chunk polled) {
     Map<OwnedPartition, Long> earlier = beforeOnRevoke.get(Thread.currentThread());
     if (earlier != null) {
-      commit(
-          held -> {
-            Map<OwnedPartition, Long> offsets = processed(held.unreleased());
-            offsets.replaceAll((one, offset) -> Math.min(offset, earlier.getOrDefault(one, 0L)));
-            return offsets;
-          });
+      commit(held -> {
+        Map<OwnedPartition, Long> offsets = processed(held.unreleased());
+        offsets.replaceAll((one, offset) -> Math.min(offset, earlier.getOrDefault(one, 0L)));
+        return offsets;
+      });
       return;
     }
     OwnedPartition own = handled.get(Thread.currentThread());
@@ -89,35 +88,33 @@ final class CommitCalls {
     membership.await(
         held -> covered.apply(held).stream().noneMatch(OwnedPartition::awaitsSeekTarget),
         OPERATION);
-    commit(
-        held -> {
-          Map<OwnedPartition, Long> offsets = processed(covered.apply(held));
-          inHand.forEach((one, end) -> offsets.put(one, one.positionAfter(end)));
-          return offsets;
-        });
+    commit(held -> {
+      Map<OwnedPartition, Long> offsets = processed(covered.apply(held));
+      inHand.forEach((one, end) -> offsets.put(one, one.positionAfter(end)));
+      return offsets;
+    });
   }
 
   /** Commits up to these records. A partition that has moved fails only after the others. */
   void commit(Collection<ConsumedRecord> records, @Nullable Chunk polled) {
     Set<TopicPartition> moved = new LinkedHashSet<>();
-    commit(
-        held -> {
-          Map<OwnedPartition, Long> offsets = new HashMap<>();
-          OwnedPartition partition = null;
-          for (ConsumedRecord record : records) {
-            // Records come in runs of one partition, so the lookup is seldom needed.
-            if (partition == null || partition.assignment() != record.assignment()) {
-              partition = held.find(record.source());
-            }
-            if (partition == null || !partition.hasDelivered(record)) {
-              moved.add(record.source());
-            } else if (partition.assignment() == record.assignment()) {
-              offsets.merge(partition, record.offset() + 1, Math::max);
-            }
-          }
-          offsets.replaceAll((one, end) -> one.committable(Math.min(end, limitOf(one, polled))));
-          return offsets;
-        });
+    commit(held -> {
+      Map<OwnedPartition, Long> offsets = new HashMap<>();
+      OwnedPartition partition = null;
+      for (ConsumedRecord record : records) {
+        // Records come in runs of one partition, so the lookup is seldom needed.
+        if (partition == null || partition.assignment() != record.assignment()) {
+          partition = held.find(record.source());
+        }
+        if (partition == null || !partition.hasDelivered(record)) {
+          moved.add(record.source());
+        } else if (partition.assignment() == record.assignment()) {
+          offsets.merge(partition, record.offset() + 1, Math::max);
+        }
+      }
+      offsets.replaceAll((one, end) -> one.committable(Math.min(end, limitOf(one, polled))));
+      return offsets;
+    });
     if (!moved.isEmpty()) {
       throw stale(moved.iterator().next());
     }
@@ -139,11 +136,10 @@ final class CommitCalls {
       return; // The broker has committed the records before it sent them.
     }
     Checkpoint checkpoint =
-        membership.changed(
-            held -> {
-              held.raiseOutputFailure();
-              return held.commit(offsets.apply(held));
-            });
+        membership.changed(held -> {
+          held.raiseOutputFailure();
+          return held.commit(offsets.apply(held));
+        });
     membership.await(held -> isCommitted(held, checkpoint), OPERATION);
   }
 

@@ -84,15 +84,14 @@ final class ConsumerLifecycle implements OpenMembers.Member {
     var unused =
         membership
             .ended()
-            .whenComplete(
-                (done, why) -> {
-                  members.remove(this);
-                  options
-                      .listener()
-                      .closed(
-                          Objects.requireNonNullElseGet(
-                              reference.get(), () -> new GroupConsumer(this, options)));
-                });
+            .whenComplete((done, why) -> {
+              members.remove(this);
+              options
+                  .listener()
+                  .closed(
+                      Objects.requireNonNullElseGet(
+                          reference.get(), () -> new GroupConsumer(this, options)));
+            });
     membership.begin(consumer);
     if (threads == null) {
       var unusedToo = CLEANER.register(consumer, this::dropped);

@@ -99,6 +99,7 @@ final class FailedRecords {
    * Returns a failure between two marks that blocks a commit, or the accept of a job; null if there
    * is none. The job's own failures count as seen afterwards, because the job runs again.
    */
+  @SuppressWarnings("ReferenceEquality")
   synchronized @Nullable AlmadiaException blocking(long from, long to, @Nullable Object job) {
     Group first = null;
     for (Group group : all()) {

@@ -234,11 +234,9 @@ public final class GroupConsumer implements AutoCloseable {
 
   /** For each assigned partition, the offset from which the application gets its next records. */
   public Map<TopicPartition, Long> positions() {
-    return membership.asked(
-        held ->
-            held.all().stream()
-                .collect(
-                    Collectors.toMap(partition -> partition.source, GroupConsumer::positionOf)));
+    return membership.asked(held ->
+        held.all().stream()
+            .collect(Collectors.toMap(partition -> partition.source, GroupConsumer::positionOf)));
   }
 
   /** A retry in hand does not move the position past the record that fails. */
@@ -280,15 +278,14 @@ public final class GroupConsumer implements AutoCloseable {
 
   private void forOwned(
       Collection<TopicPartition> partitions, BiConsumer<AssignedPartitions, OwnedPartition> step) {
-    membership.locked(
-        held -> {
-          for (TopicPartition partition : partitions) {
-            OwnedPartition owned = held.find(partition);
-            if (owned != null) {
-              step.accept(held, owned);
-            }
-          }
-        });
+    membership.locked(held -> {
+      for (TopicPartition partition : partitions) {
+        OwnedPartition owned = held.find(partition);
+        if (owned != null) {
+          step.accept(held, owned);
+        }
+      }
+    });
   }
 
   /**

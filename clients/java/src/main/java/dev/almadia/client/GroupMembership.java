@@ -136,11 +136,10 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   /** Opens the first stream. */
   void begin(GroupConsumer consumer) {
-    locked(
-        held -> {
-          callbacks.add(() -> listener.opened(consumer));
-          connect();
-        });
+    locked(held -> {
+      callbacks.add(() -> listener.opened(consumer));
+      connect();
+    });
   }
 
   /** The group. */
@@ -175,11 +174,10 @@ final class GroupMembership implements ConsumeConnection.Listener {
   /** Runs a step under the lock, then wakes waiting threads. */
   void locked(Consumer<AssignedPartitions> step) {
     boolean unused =
-        changed(
-            held -> {
-              step.accept(held);
-              return true;
-            });
+        changed(held -> {
+          step.accept(held);
+          return true;
+        });
   }
 
   /** Like {@link #locked}, for a step with a result. */
@@ -317,26 +315,25 @@ final class GroupMembership implements ConsumeConnection.Listener {
     List<OwnedPartition.Chunk> given = new ArrayList<>(1);
     List<ConsumedRecord> read = records;
     AlmadiaException found = damage;
-    locked(
-        held -> {
-          if (message != null) {
-            partition.opened(reading.round(), read);
-          }
-          if (found != null) {
-            held.finish(partition, fromOffset);
-            held.stop(partition, fromOffset, found);
-            return;
-          }
-          OwnedPartition.Chunk chunk = partition.take(recordsMax);
-          if (!partition.isWanted() || isClosing) {
-            held.finish(partition, fromOffset);
-          } else if (chunk.records().isEmpty()) {
-            held.finish(partition, chunk.nextOffset());
-          } else {
-            held.beginTurn(partition);
-            given.add(chunk);
-          }
-        });
+    locked(held -> {
+      if (message != null) {
+        partition.opened(reading.round(), read);
+      }
+      if (found != null) {
+        held.finish(partition, fromOffset);
+        held.stop(partition, fromOffset, found);
+        return;
+      }
+      OwnedPartition.Chunk chunk = partition.take(recordsMax);
+      if (!partition.isWanted() || isClosing) {
+        held.finish(partition, fromOffset);
+      } else if (chunk.records().isEmpty()) {
+        held.finish(partition, chunk.nextOffset());
+      } else {
+        held.beginTurn(partition);
+        given.add(chunk);
+      }
+    });
     return given.isEmpty() ? null : given.get(0);
   }
 
@@ -445,10 +442,9 @@ final class GroupMembership implements ConsumeConnection.Listener {
     }
     assignment.loseAll(isLeaving);
     changed.signalAll();
-    callbacks.add(
-        () -> {
-          boolean unused = why == null ? ended.complete(null) : ended.completeExceptionally(why);
-        });
+    callbacks.add(() -> {
+      boolean unused = why == null ? ended.complete(null) : ended.completeExceptionally(why);
+    });
   }
 
   private static AlmadiaException closed() {
@@ -464,47 +460,45 @@ final class GroupMembership implements ConsumeConnection.Listener {
   }
 
   private void tick() {
-    locked(
-        held -> {
-          TimeoutClock clock = brokers.clock();
-          ConsumeConnection present = connection;
-          if (present != null && clock.nanosSince(present.heardNanos()) > silenceNanos) {
-            present.cancel("no message from the broker");
-            broke(
-                present,
-                AlmadiaException.local(
-                    Status.Code.UNAVAILABLE,
-                    "no message from the broker for "
-                        + TimeUnit.NANOSECONDS.toMillis(silenceNanos)
-                        + " ms",
-                    Outcome.NOT_APPLIED,
-                    "Consume",
-                    present.target().address()));
-          }
-          if (awaySinceNanos != null
-              && clock.nanosSince(awaySinceNanos) > resumeWindowNanos + RETURN_NANOS) {
-            awaySinceNanos = null;
-            held.loseStale();
-          }
-          if (direct != null) {
-            direct.tick();
-          }
-          held.tick(System.nanoTime());
-          heartbeats.tick(System.nanoTime(), isJoined ? connection : null);
-          if (isPolled && unread.isSuspect(System.nanoTime(), held.hasRecords())) {
-            callbacks.add(System::gc);
-          }
-        });
+    locked(held -> {
+      TimeoutClock clock = brokers.clock();
+      ConsumeConnection present = connection;
+      if (present != null && clock.nanosSince(present.heardNanos()) > silenceNanos) {
+        present.cancel("no message from the broker");
+        broke(
+            present,
+            AlmadiaException.local(
+                Status.Code.UNAVAILABLE,
+                "no message from the broker for "
+                    + TimeUnit.NANOSECONDS.toMillis(silenceNanos)
+                    + " ms",
+                Outcome.NOT_APPLIED,
+                "Consume",
+                present.target().address()));
+      }
+      if (awaySinceNanos != null
+          && clock.nanosSince(awaySinceNanos) > resumeWindowNanos + RETURN_NANOS) {
+        awaySinceNanos = null;
+        held.loseStale();
+      }
+      if (direct != null) {
+        direct.tick();
+      }
+      held.tick(System.nanoTime());
+      heartbeats.tick(System.nanoTime(), isJoined ? connection : null);
+      if (isPolled && unread.isSuspect(System.nanoTime(), held.hasRecords())) {
+        callbacks.add(System::gc);
+      }
+    });
   }
 
   @Override
   public void ended(ConsumeConnection from, AlmadiaException why) {
-    locked(
-        held -> {
-          if (from == connection) {
-            broke(from, why);
-          }
-        });
+    locked(held -> {
+      if (from == connection) {
+        broke(from, why);
+      }
+    });
   }
 
   private void broke(ConsumeConnection from, AlmadiaException why) {
@@ -555,12 +549,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
 
   @Override
   public void received(ConsumeConnection from, OpaqueConsumeResponse message) {
-    locked(
-        held -> {
-          if (from == connection && (direct == null || direct.admits(message))) {
-            handle(from, message);
-          }
-        });
+    locked(held -> {
+      if (from == connection && (direct == null || direct.admits(message))) {
+        handle(from, message);
+      }
+    });
   }
 
   private void handle(ConsumeConnection from, OpaqueConsumeResponse message) {
@@ -603,12 +596,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
             stream.target(),
             callbacks,
             step ->
-                locked(
-                    held -> {
-                      if (stream == connection) {
-                        step.run();
-                      }
-                    }));
+                locked(held -> {
+                  if (stream == connection) {
+                    step.run();
+                  }
+                }));
     return new DirectReads(assignment, fetches, stream.reports(), brokers.clock(), options);
   }
 
@@ -625,12 +617,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
    * stream. Does nothing if they belong to an earlier stream.
    */
   void rewind(Set<OwnedPartition> inputs) {
-    locked(
-        held -> {
-          if (connection != null && (held.isCommitting() || inputs.stream().anyMatch(held::owns))) {
-            reopen(connection, "a transaction failed");
-          }
-        });
+    locked(held -> {
+      if (connection != null && (held.isCommitting() || inputs.stream().anyMatch(held::owns))) {
+        reopen(connection, "a transaction failed");
+      }
+    });
   }
 
   private void reopen(ConsumeConnection from, String why) {

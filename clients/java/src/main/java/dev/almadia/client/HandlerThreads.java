@@ -132,14 +132,13 @@ final class HandlerThreads {
 
   private void endTurn(Chunk chunk, int done, @Nullable Throwable failure, long beganNanos) {
     OwnedPartition partition = chunk.partition();
-    membership.locked(
-        held -> {
-          if (failure != null && !isClosing) {
-            held.handlerFailed(partition, chunk.records().get(done), failure);
-          }
-          partition.putBack(chunk, done);
-          held.finish(partition, chunk.offsetAfter(done));
-        });
+    membership.locked(held -> {
+      if (failure != null && !isClosing) {
+        held.handlerFailed(partition, chunk.records().get(done), failure);
+      }
+      partition.putBack(chunk, done);
+      held.finish(partition, chunk.offsetAfter(done));
+    });
     long nanos = System.nanoTime() - beganNanos;
     CallbackQueue.guarded(() -> options.listener().processed(partition.source, done, nanos));
   }

@@ -145,12 +145,11 @@ final class HeldLeases {
         queue
             .settleOnce(
                 batch.stream().map(Sent::settlement).toList(), Duration.ofNanos(attemptNanos))
-            .thenAccept(
-                results -> {
-                  answered(lane, batch, results);
-                  send(lane);
-                  callbacks.run();
-                });
+            .thenAccept(results -> {
+              answered(lane, batch, results);
+              send(lane);
+              callbacks.run();
+            });
   }
 
   private synchronized List<Sent> takeDue(Lane lane) {

@@ -60,7 +60,7 @@ record LeaderFetches(
             response = Optional.of(message);
           }
 
-          /** The stream reads the partitions next, and reports a failure that lasts. */
+          // The stream reads the partitions next, and reports a failure that lasts.
           @Override
           public void onError(Throwable error) {
             locked.accept(() -> answer.accept(Optional.empty()));

@@ -96,17 +96,16 @@ final class LeaderLocator {
             .build();
     return UnaryCalls.ask(
             brokers.current(), TopicServiceGrpc.getListPartitionsMethod(), request, ANSWER)
-        .thenCompose(
-            page -> {
-              Map<Integer, CompletableFuture<Void>> lookups = new HashMap<>();
-              for (Partition each : page.getPartitionsList()) {
-                leaders.put(each.getPartition(), each.getLeaderBrokerId());
-                var unused =
-                    lookups.computeIfAbsent(
-                        each.getLeaderBrokerId(), id -> maybeSeek(id, topic, each.getPartition()));
-              }
-              return CompletableFuture.allOf(lookups.values().toArray(CompletableFuture[]::new));
-            })
+        .thenCompose(page -> {
+          Map<Integer, CompletableFuture<Void>> lookups = new HashMap<>();
+          for (Partition each : page.getPartitionsList()) {
+            leaders.put(each.getPartition(), each.getLeaderBrokerId());
+            var unused =
+                lookups.computeIfAbsent(
+                    each.getLeaderBrokerId(), id -> maybeSeek(id, topic, each.getPartition()));
+          }
+          return CompletableFuture.allOf(lookups.values().toArray(CompletableFuture[]::new));
+        })
         // A stage that has timed out skips its function, so only a copy may time out.
         .copy()
         .orTimeout(waitMax.toMillis(), TimeUnit.MILLISECONDS)
@@ -142,12 +141,11 @@ final class LeaderLocator {
   private CompletableFuture<Void> seek(int brokerId, String topic, int partition) {
     BrokerConnections.Target inUse = brokers.current();
     return fetchServerInfo(inUse)
-        .thenCompose(
-            own ->
-                own.getBrokerId() == brokerId
-                    ? CompletableFuture.completedFuture(Optional.of(inUse))
-                    : ask(inUse, topic, partition)
-                        .thenCompose(answer -> check(brokerId, own.getClusterId(), answer)))
+        .thenCompose(own ->
+            own.getBrokerId() == brokerId
+                ? CompletableFuture.completedFuture(Optional.of(inUse))
+                : ask(inUse, topic, partition)
+                    .thenCompose(answer -> check(brokerId, own.getClusterId(), answer)))
         .thenAccept(target -> target.ifPresent(way -> found(brokerId, way)));
   }
 
@@ -174,11 +172,10 @@ final class LeaderLocator {
             ClusterServiceGrpc.getGetServerInfoMethod(),
             GetServerInfoRequest.getDefaultInstance(),
             ANSWER)
-        .thenApply(
-            told -> {
-              target.learn(told);
-              return told;
-            });
+        .thenApply(told -> {
+          target.learn(told);
+          return told;
+        });
   }
 
   /**
@@ -207,10 +204,9 @@ final class LeaderLocator {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return fetchServerInfo(there)
-        .thenApply(
-            who ->
-                who.getBrokerId() == brokerId && who.getClusterId().equals(clusterId)
-                    ? Optional.of(there)
-                    : Optional.empty());
+        .thenApply(who ->
+            who.getBrokerId() == brokerId && who.getClusterId().equals(clusterId)
+                ? Optional.of(there)
+                : Optional.empty());
   }
 }

@@ -99,12 +99,11 @@ final class MemberCommits {
     List<SessionOffset> offsets =
         partitions.stream()
             .filter(one -> one.from == stream && !one.isReleased)
-            .map(
-                one ->
-                    SessionOffset.newBuilder()
-                        .setPartitionSessionId(one.sessionId())
-                        .setNextOffset(one.unhandedOffset())
-                        .build())
+            .map(one ->
+                SessionOffset.newBuilder()
+                    .setPartitionSessionId(one.sessionId())
+                    .setNextOffset(one.unhandedOffset())
+                    .build())
             .toList();
     for (int first = 0; first < offsets.size(); first += COMMIT_MAX) {
       send(

@@ -45,9 +45,8 @@ public final class MirrorAdmin {
 
   /** Changes the fields that the request sets. */
   public UpdateMirrorResponse update(UpdateMirrorRequest request) {
-    return SERVICE.call(
-        () ->
-            calls.writeOnce(MirrorServiceGrpc.getUpdateMirrorMethod(), request, timeout, timeout));
+    return SERVICE.call(() ->
+        calls.writeOnce(MirrorServiceGrpc.getUpdateMirrorMethod(), request, timeout, timeout));
   }
 
   /** Deletes a mirror. Its promoted topics stay. */

@@ -41,6 +41,7 @@ final class OutputLedger {
     }
 
     /** Counts a record that the current thread has queued. Call it under the producer's lock. */
+    @SuppressWarnings("ReferenceEquality")
     void add(SendFuture<?> record) {
       Object job = CURRENT_JOB.get();
       Run run = open;
@@ -98,6 +99,7 @@ final class OutputLedger {
     }
 
     /** Whether it counts for a job. For a commit, which has no job, every run counts. */
+    @SuppressWarnings("ReferenceEquality")
     boolean concerns(@Nullable Object asking) {
       return asking == null || job == null || job == asking;
     }
@@ -130,19 +132,18 @@ final class OutputLedger {
     SendFuture<T> record = new SendFuture<>();
     new Account(null, () -> {}).add(record);
     var unused =
-        commit.whenComplete(
-            (answer, error) -> {
-              Throwable cause = error instanceof CompletionException ? error.getCause() : error;
-              if (cause == null) {
-                record.complete(answer);
-              } else if (cause instanceof AlmadiaException failure) {
-                record.fail(failure);
-              } else {
-                record.countFailure(AlmadiaException.ofWrite(cause, true, "Transaction", ""));
-                record.completeExceptionally(cause);
-              }
-              settle(List.of(record));
-            });
+        commit.whenComplete((answer, error) -> {
+          Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+          if (cause == null) {
+            record.complete(answer);
+          } else if (cause instanceof AlmadiaException failure) {
+            record.fail(failure);
+          } else {
+            record.countFailure(AlmadiaException.ofWrite(cause, true, "Transaction", ""));
+            record.completeExceptionally(cause);
+          }
+          settle(List.of(record));
+        });
     return record;
   }
 
@@ -215,15 +216,14 @@ final class OutputLedger {
     CompletableFuture<Void> stored = new CompletableFuture<>();
     var unused =
         CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
-            .thenRun(
-                () -> {
-                  AlmadiaException failure = failures.blocking(from, to, job);
-                  if (failure == null) {
-                    stored.complete(null);
-                  } else {
-                    stored.completeExceptionally(failure);
-                  }
-                });
+            .thenRun(() -> {
+              AlmadiaException failure = failures.blocking(from, to, job);
+              if (failure == null) {
+                stored.complete(null);
+              } else {
+                stored.completeExceptionally(failure);
+              }
+            });
     return stored;
   }
 

@@ -410,27 +410,24 @@ final class ProducerCore {
 
   /** Closes without waiting, and fails the remaining records. */
   void closeNow() {
-    locked(
-        () -> {
-          if (closed) {
-            return;
-          }
-          accumulator.sealAll();
-          closed = true;
-          if (account != null) {
-            account.close();
-          }
-          completions.add(
-              () ->
-                  listener.closed(
-                      Objects.requireNonNullElseGet(handle.get(), () -> new Producer(this))));
-          ticker.cancel(false);
-          AlmadiaException over =
-              ProducerErrors.notSent(Status.Code.CANCELLED, "the producer was closed");
-          early.takeAll().forEach(given -> fail(given, over));
-          routes.close(over);
-          completions.add(() -> others.remove(this));
-        });
+    locked(() -> {
+      if (closed) {
+        return;
+      }
+      accumulator.sealAll();
+      closed = true;
+      if (account != null) {
+        account.close();
+      }
+      completions.add(() ->
+          listener.closed(Objects.requireNonNullElseGet(handle.get(), () -> new Producer(this))));
+      ticker.cancel(false);
+      AlmadiaException over =
+          ProducerErrors.notSent(Status.Code.CANCELLED, "the producer was closed");
+      early.takeAll().forEach(given -> fail(given, over));
+      routes.close(over);
+      completions.add(() -> others.remove(this));
+    });
   }
 
   /** Handles events from the lanes and the opener, under the lock. */
@@ -517,11 +514,10 @@ final class ProducerCore {
       if (batch.hasIds()) {
         completions.add(ProducerCore.this::checkIds);
       }
-      completions.add(
-          () -> {
-            listener.acknowledged(batch, ack);
-            batch.acknowledge(ack, where);
-          });
+      completions.add(() -> {
+        listener.acknowledged(batch, ack);
+        batch.acknowledge(ack, where);
+      });
       if (options.direct()) {
         for (PartitionResult result : ack.getResultsList()) {
           routes.hint(result.getPartition(), result.getHint().getEndpoint());
@@ -536,11 +532,10 @@ final class ProducerCore {
       if (session != null && !closed) {
         session.gaveUp(batch.firstSequence > 0, error);
       }
-      completions.add(
-          () -> {
-            listener.failed(batch, error);
-            batch.fail(error);
-          });
+      completions.add(() -> {
+        listener.failed(batch, error);
+        batch.fail(error);
+      });
     }
 
     private void release(PendingBatch batch) {
@@ -583,13 +578,11 @@ final class ProducerCore {
     if (check != null) {
       locked(() -> idChecks++);
       var unused =
-          check.thenRun(
-              () ->
-                  locked(
-                      () -> {
-                        idChecks--;
-                        changed.signalAll();
-                      }));
+          check.thenRun(() ->
+              locked(() -> {
+                idChecks--;
+                changed.signalAll();
+              }));
     }
   }
 
@@ -605,16 +598,14 @@ final class ProducerCore {
   }
 
   private void tick() {
-    locked(
-        () -> {
-          AlmadiaException last = session == null ? null : session.lastFailure();
-          logLongWait(last == null ? streamFailure : last);
-          early
-              .takeExpired(clock, options.deliveryTimeout().toNanos())
-              .forEach(
-                  given -> fail(given, ProducerErrors.expired(options.deliveryTimeout(), last)));
-          routes.tick();
-        });
+    locked(() -> {
+      AlmadiaException last = session == null ? null : session.lastFailure();
+      logLongWait(last == null ? streamFailure : last);
+      early
+          .takeExpired(clock, options.deliveryTimeout().toNanos())
+          .forEach(given -> fail(given, ProducerErrors.expired(options.deliveryTimeout(), last)));
+      routes.tick();
+    });
     // Without the handle, no further record can come.
     if (handle.refersTo(null) && bufferedBytes() == 0) {
       closeNow();
@@ -640,12 +631,11 @@ final class ProducerCore {
     if (session != null && !closed) {
       session.gaveUp(false, failure);
     }
-    completions.add(
-        () -> {
-          listener.failed(given, failure);
-          given.future().fail(failure);
-          OutputLedger.settle(List.of(given.future()));
-        });
+    completions.add(() -> {
+      listener.failed(given, failure);
+      given.future().fail(failure);
+      OutputLedger.settle(List.of(given.future()));
+    });
   }
 
   /** Does what the session asks for: ends streams, opens the producer, fails what waits. */

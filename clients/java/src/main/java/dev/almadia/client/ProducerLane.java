@@ -361,71 +361,66 @@ final class ProducerLane {
   private final class Events implements ProduceConnection.Listener {
     @Override
     public void mayProceed(ProduceConnection from) {
-      owner.locked(
-          () -> {
-            move();
-            ProduceConnection open = connection;
-            if (open != null && open.window() != null && open != announced) {
-              announced = open;
-              owner.opened(ProducerLane.this, open);
-            }
-          });
+      owner.locked(() -> {
+        move();
+        ProduceConnection open = connection;
+        if (open != null && open.window() != null && open != announced) {
+          announced = open;
+          owner.opened(ProducerLane.this, open);
+        }
+      });
     }
 
     @Override
     public void acknowledged(ProduceConnection from, List<ProduceStreamAck> acks) {
-      owner.locked(
-          () -> {
-            for (int i = 0; i < acks.size() && from == connection; i++) {
-              ProducerLane.this.acknowledged(from, acks.get(i));
-            }
-          });
+      owner.locked(() -> {
+        for (int i = 0; i < acks.size() && from == connection; i++) {
+          ProducerLane.this.acknowledged(from, acks.get(i));
+        }
+      });
     }
 
     @Override
     public void grown(ProduceConnection from) {
-      owner.locked(
-          () -> {
-            if (from == connection) {
-              owner.counted(from);
-            }
-          });
+      owner.locked(() -> {
+        if (from == connection) {
+          owner.counted(from);
+        }
+      });
     }
 
     @Override
     public void goingAway(ProduceConnection from, GoingAway asked) {
-      owner.locked(
-          () -> {
-            if (from != connection || successor != null) {
-              return;
-            }
-            if (direct != null) {
-              owner.leaving(ProducerLane.this);
-              return;
-            }
-            BrokerConnections.Target next = brokers.leave(from.target(), asked);
-            if (next != null) {
-              successor = connect(next);
-            } else if (asked.getGraceMs() > 0 && asked.getEndpointsCount() > 0) {
-              // A stopping broker has sent GOAWAY, so a new stream gets a new connection. If the
-              // address is a load balancer's, that connection reaches another broker.
-              successor = connect(from.target());
-            }
-          });
+      owner.locked(() -> {
+        if (from != connection || successor != null) {
+          return;
+        }
+        if (direct != null) {
+          owner.leaving(ProducerLane.this);
+          return;
+        }
+        BrokerConnections.Target next = brokers.leave(from.target(), asked);
+        if (next != null) {
+          successor = connect(next);
+        } else if (asked.getGraceMs() > 0 && asked.getEndpointsCount() > 0) {
+          // A stopping broker has sent GOAWAY, so a new stream gets a new connection. If the
+          // address is a load balancer's, that connection reaches another broker.
+          successor = connect(from.target());
+        }
+      });
     }
 
     @Override
     public void ended(ProduceConnection from, AlmadiaException failure) {
-      owner.locked(
-          () -> {
-            if (from == connection) {
-              broken(from, failure);
-            } else if (from == successor) {
-              // The stream in use goes on; when it ends, another broker is looked for.
-              successor = null;
-              brokers.failed(from.target());
-            }
-          });
+      owner.locked(() -> {
+        if (from == connection) {
+          broken(from, failure);
+        } else if (from == successor) {
+          // The stream in use goes on; when it ends, another broker is looked for.
+          successor = null;
+          brokers.failed(from.target());
+        }
+      });
     }
   }
 
@@ -547,12 +542,11 @@ final class ProducerLane {
         expired.add(batch);
       }
     }
-    expired.forEach(
-        batch ->
-            owner.finish(
-                batch,
-                ProducerErrors.expired(options.deliveryTimeout(), lastFailure),
-                Outcome.NOT_APPLIED));
+    expired.forEach(batch ->
+        owner.finish(
+            batch,
+            ProducerErrors.expired(options.deliveryTimeout(), lastFailure),
+            Outcome.NOT_APPLIED));
   }
 
   /** The timeout that the stream has exceeded, in nanoseconds; 0 if none. */

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -157,7 +158,7 @@ final class ProducerRoutes {
       }
     }
     takers.forEach(ProducerLane::beginRound);
-    return taken;
+    return Collections.unmodifiableList(taken);
   }
 
   /** Records that a batch was split into parts. */

@@ -383,10 +383,9 @@ final class ProducerSession {
   boolean maybeTakeBack(PendingBatch refused, List<PendingBatch> all) {
     List<PendingBatch> later =
         all.stream()
-            .filter(
-                one ->
-                    partitionOf(one) == partitionOf(refused)
-                        && one.firstSequence >= refused.firstSequence)
+            .filter(one ->
+                partitionOf(one) == partitionOf(refused)
+                    && one.firstSequence >= refused.firstSequence)
             .toList();
     if (names == null || state != State.OPEN || later.stream().anyMatch(one -> one.maybeApplied)) {
       return false;

@@ -145,11 +145,10 @@ public final class QueueClient {
         // the leases expire.
         List<Settlement> back =
             answer.getRecordsList().stream()
-                .map(
-                    one ->
-                        isIntact(one)
-                            ? Settlements.giveBack(one.getLease())
-                            : Settlements.release(one.getLease(), message))
+                .map(one ->
+                    isIntact(one)
+                        ? Settlements.giveBack(one.getLease())
+                        : Settlements.release(one.getLease(), message))
                 .toList();
         var unused = settleOnce(back, ATTEMPT);
         throw AlmadiaException.local(
@@ -338,11 +337,10 @@ public final class QueueClient {
       List<Settlement> settlements, Duration deadline) {
     return calls
         .once(QueueServiceGrpc.getSettleMethod(), settleRequest(settlements).build(), deadline)
-        .handle(
-            (answer, error) ->
-                error == null
-                    ? Settlements.resultsOf(answer, settlements.size())
-                    : Collections.nCopies(settlements.size(), Settlements.resultOf(error)));
+        .handle((answer, error) ->
+            error == null
+                ? Settlements.resultsOf(answer, settlements.size())
+                : Collections.nCopies(settlements.size(), Settlements.resultOf(error)));
   }
 
   private SettleRequest.Builder settleRequest(List<Settlement> settlements) {

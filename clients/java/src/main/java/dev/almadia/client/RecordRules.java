@@ -74,22 +74,21 @@ final class RecordRules {
             ProducerServiceGrpc.getGetRecordRulesMethod(),
             request(topic),
             IDS_CHECK)
-        .handle(
-            (rules, unanswered) -> {
-              if (rules != null && rules.getDedupWindowMs() == 0) {
-                log.warn(
-                    "ids of " + topic,
-                    "record ids remove no duplicates in topic '"
-                        + topic
-                        + (rules.getDedupAwaitsUpgrade()
-                            ? "' for idempotent producers until the cluster's upgrade is finished"
-                            : "'. To change that, run: almadia topics alter "
-                                + topic
-                                + " --config dedup.window=1h"),
-                    null);
-              }
-              return rules;
-            });
+        .handle((rules, unanswered) -> {
+          if (rules != null && rules.getDedupWindowMs() == 0) {
+            log.warn(
+                "ids of " + topic,
+                "record ids remove no duplicates in topic '"
+                    + topic
+                    + (rules.getDedupAwaitsUpgrade()
+                        ? "' for idempotent producers until the cluster's upgrade is finished"
+                        : "'. To change that, run: almadia topics alter "
+                            + topic
+                            + " --config dedup.window=1h"),
+                null);
+          }
+          return rules;
+        });
   }
 
   /** Warns of a header almadia-deliver-at that does not mean what its writer thinks. */

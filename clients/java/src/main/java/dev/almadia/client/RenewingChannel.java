@@ -45,6 +45,7 @@ final class RenewingChannel extends ManagedChannel {
     return renewed().newCall(method, options);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private synchronized ManagedChannel renewed() {
     SslContext latest = contexts.get();
     if (latest != context && !current.isShutdown()) {

@@ -68,31 +68,29 @@ final class RunningJobs {
 
   /** Interrupts all handlers, because the worker stops. */
   void cancelAll() {
-    runs.forEach(
-        (thread, run) -> {
-          if (!run.isOverdue) {
-            run.job.cancel();
-            thread.interrupt();
-          }
-        });
+    runs.forEach((thread, run) -> {
+      if (!run.isOverdue) {
+        run.job.cancel();
+        thread.interrupt();
+      }
+    });
   }
 
   /** Interrupts the handlers that have just exceeded the limit. Returns the jobs to give up now. */
   List<Job> expire() {
     List<Job> lost = new ArrayList<>();
-    runs.forEach(
-        (thread, run) -> {
-          long ranNanos = clock.nanosSince(run.sinceNanos);
-          if (!run.isOverdue && ranNanos >= limit.toNanos() && run.job.maybeTimeOut(reason())) {
-            run.isOverdue = true;
-            run.sinceNanos = System.nanoTime();
-            thread.interrupt();
-          } else if (run.isOverdue && !run.isLost && ranNanos >= GRACE.toNanos()) {
-            run.isLost = true;
-            lostThreads++;
-            lost.add(run.job);
-          }
-        });
+    runs.forEach((thread, run) -> {
+      long ranNanos = clock.nanosSince(run.sinceNanos);
+      if (!run.isOverdue && ranNanos >= limit.toNanos() && run.job.maybeTimeOut(reason())) {
+        run.isOverdue = true;
+        run.sinceNanos = System.nanoTime();
+        thread.interrupt();
+      } else if (run.isOverdue && !run.isLost && ranNanos >= GRACE.toNanos()) {
+        run.isLost = true;
+        lostThreads++;
+        lost.add(run.job);
+      }
+    });
     return lost;
   }
 

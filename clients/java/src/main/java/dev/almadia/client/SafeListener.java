@@ -62,11 +62,10 @@ final class SafeListener {
     log(error);
     int notApplied = error.outcome() == Outcome.NOT_APPLIED ? 1 : 0;
     long nanos = System.nanoTime() - given.sinceNanos();
-    guarded(
-        () ->
-            listener.batchEnded(
-                new BatchReport(
-                    topic, 1, notApplied, 1 - notApplied, given.bytes(), 0, 0, nanos, 0, error)));
+    guarded(() ->
+        listener.batchEnded(
+            new BatchReport(
+                topic, 1, notApplied, 1 - notApplied, given.bytes(), 0, 0, nanos, 0, error)));
   }
 
   void streamFailed(AlmadiaException failure) {

@@ -34,6 +34,7 @@ final class SafeTracer {
   }
 
   /** Paths that run for each record check this first, to allocate nothing without a tracer. */
+  @SuppressWarnings("ReferenceEquality")
   boolean isOn() {
     return tracer != ClientTracer.NONE;
   }
@@ -44,14 +45,13 @@ final class SafeTracer {
     try {
       SendFuture<Acknowledged> sent =
           send.apply(getOr(() -> tracer.send(topic, record, result), record));
-      sent.observe(
-          (ack, failure) -> {
-            if (failure == null) {
-              result.complete(ack);
-            } else {
-              result.completeExceptionally(failure);
-            }
-          });
+      sent.observe((ack, failure) -> {
+        if (failure == null) {
+          result.complete(ack);
+        } else {
+          result.completeExceptionally(failure);
+        }
+      });
       return sent;
     } catch (RuntimeException e) {
       result.completeExceptionally(e);

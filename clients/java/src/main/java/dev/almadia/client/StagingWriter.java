@@ -89,11 +89,10 @@ final class StagingWriter implements TransactionWriter {
   /** Sends the open batches, and returns the producers. No record may follow. */
   void seal() {
     isSealed = true;
-    producers.forEach(
-        (topic, producer) -> {
-          producer.core().stageFor(null);
-          pool.giveBack(new ProducerPool.Key(topic, options.producer()), producer);
-        });
+    producers.forEach((topic, producer) -> {
+      producer.core().stageFor(null);
+      pool.giveBack(new ProducerPool.Key(topic, options.producer()), producer);
+    });
     producers.clear();
   }
 

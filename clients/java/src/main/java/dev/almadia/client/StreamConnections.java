@@ -81,7 +81,7 @@ final class StreamConnections extends Channel {
             headers);
       }
 
-      /** gRPC reports no end if the connection broke while the call had unread messages. */
+      // gRPC reports no end if the connection broke while the call had unread messages.
       @Override
       public void cancel(@Nullable String message, @Nullable Throwable cause) {
         super.cancel(message, cause);

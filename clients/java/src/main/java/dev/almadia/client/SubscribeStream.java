@@ -124,9 +124,8 @@ final class SubscribeStream {
   void ask() {
     var unused =
         LeaderLocator.fetchServerInfo(target)
-            .whenComplete(
-                (told, error) ->
-                    events.accept(new Event(this, null, error == null ? null : failure(error))));
+            .whenComplete((told, error) ->
+                events.accept(new Event(this, null, error == null ? null : failure(error))));
   }
 
   private AlmadiaException failure(Throwable error) {

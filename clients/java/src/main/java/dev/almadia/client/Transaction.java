@@ -255,11 +255,10 @@ public final class Transaction implements TransactionWriter, AutoCloseable {
       var unused =
           commit
               .answer()
-              .whenComplete(
-                  (answer, error) -> {
-                    sent.complete(null);
-                    writer.trace().commitEnded(error);
-                  });
+              .whenComplete((answer, error) -> {
+                sent.complete(null);
+                writer.trace().commitEnded(error);
+              });
       unconfirmed.add(commit);
       for (Job job : jobs) {
         job.commitStarted(commit.answer());

@@ -137,11 +137,10 @@ public final class Worker implements AutoCloseable {
 
   /** Begins to {@link #close}, without waiting. No further job starts. */
   public void stop() {
-    change(
-        () -> {
-          stopNanos = isStopping ? stopNanos : System.nanoTime();
-          isStopping = true;
-        });
+    change(() -> {
+      stopNanos = isStopping ? stopNanos : System.nanoTime();
+      isStopping = true;
+    });
   }
 
   /**
@@ -175,11 +174,10 @@ public final class Worker implements AutoCloseable {
     change(handling::cancelAll);
     Duration stopMax =
         Collections.max(List.of(options.closeTimeout(), CLOSE_DEFAULT)).plus(SETTLE_MAX);
-    await(
-        () ->
-            heldJobs == 0
-                || hasPassed(context.queue().timeout(), cancelNanos)
-                || hasPassed(stopMax, stopNanos));
+    await(() ->
+        heldJobs == 0
+            || hasPassed(context.queue().timeout(), cancelNanos)
+            || hasPassed(stopMax, stopNanos));
     ticks.cancel(false);
     AlmadiaException unsettled =
         AlmadiaException.local(
@@ -369,15 +367,14 @@ public final class Worker implements AutoCloseable {
   private void settleWhenStored(Job job, Settlement settlement) {
     var unused =
         job.outputStored()
-            .whenComplete(
-                (stored, failure) -> {
-                  if (failure == null) {
-                    leases.settle(job, settlement);
-                  } else {
-                    log.failed(job, failure);
-                    leases.settle(job, Settlements.release(job.lease(), FailureText.of(failure)));
-                  }
-                });
+            .whenComplete((stored, failure) -> {
+              if (failure == null) {
+                leases.settle(job, settlement);
+              } else {
+                log.failed(job, failure);
+                leases.settle(job, Settlements.release(job.lease(), FailureText.of(failure)));
+              }
+            });
   }
 
   private boolean maybeEnter(Job job) {

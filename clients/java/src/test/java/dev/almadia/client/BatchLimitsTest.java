@@ -76,14 +76,13 @@ class BatchLimitsTest {
   @Test
   void aBatchInDoubtIsThereOnceThoughItIsTooLargeByNow() throws Exception {
     var batches = new AtomicInteger();
-    cluster.script.set(
-        batch -> {
-          if (batches.getAndIncrement() > 0) {
-            return Fate.TAKE;
-          }
-          cluster.batchBytesMax.set(100);
-          return Fate.TAKE_AND_BREAK;
-        });
+    cluster.script.set(batch -> {
+      if (batches.getAndIncrement() > 0) {
+        return Fate.TAKE;
+      }
+      cluster.batchBytesMax.set(100);
+      return Fate.TAKE_AND_BREAK;
+    });
     try (var server = new ScriptedServer(cluster.broker());
         var client = clock.client(server);
         var producer = client.producer("t", GATHERING)) {

@@ -80,12 +80,11 @@ class ClusterCallsTest {
         };
     try (var server = new ScriptedServer(service);
         var client = clock.client(server)) {
-      assertThatThrownBy(
-              () ->
-                  client
-                      .admin()
-                      .decommissionBroker(
-                          DecommissionBrokerRequest.newBuilder().setBrokerId(2).build()))
+      assertThatThrownBy(() ->
+              client
+                  .admin()
+                  .decommissionBroker(
+                      DecommissionBrokerRequest.newBuilder().setBrokerId(2).build()))
           .isInstanceOfSatisfying(
               AlmadiaException.class,
               e -> {

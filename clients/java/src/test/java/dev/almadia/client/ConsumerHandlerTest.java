@@ -137,16 +137,15 @@ class ConsumerHandlerTest {
     AtomicBoolean fails = new AtomicBoolean(true);
     group.append(0, 5);
     open(
-        AUTOMATIC.withOnAssign(
-            partition -> {
-              if (partition.getPartition() == 0) {
-                events.add("assign");
-                if (fails.getAndSet(false)) {
-                  throw new IllegalStateException("the database is away");
-                }
-                made.join().seek(partition, Position.newBuilder().setOffset(3).build());
-              }
-            }),
+        AUTOMATIC.withOnAssign(partition -> {
+          if (partition.getPartition() == 0) {
+            events.add("assign");
+            if (fails.getAndSet(false)) {
+              throw new IllegalStateException("the database is away");
+            }
+            made.join().seek(partition, Position.newBuilder().setOffset(3).build());
+          }
+        }),
         record -> {});
 
     await().until(() -> group.committed(0) == 5);
@@ -193,13 +192,12 @@ class ConsumerHandlerTest {
   @Test
   void aCommitInOnRevokeCoversWhatWasFinishedWhenItBegan() {
     ConsumerOptions options =
-        MANUAL.withOnRevoke(
-            partition -> {
-              if (partition.getPartition() == 1) {
-                appendUntil(0, 5, "0/9");
-                made.join().commit();
-              }
-            });
+        MANUAL.withOnRevoke(partition -> {
+          if (partition.getPartition() == 1) {
+            appendUntil(0, 5, "0/9");
+            made.join().commit();
+          }
+        });
     GroupConsumer consumer = open(options, record -> {});
     appendUntil(0, 5, "0/4");
     await().until(() -> consumer.lagRecords() == 0);

@@ -73,11 +73,10 @@ class ConsumerLifecycleTest {
 
     await()
         .pollInterval(Duration.ofMillis(200))
-        .until(
-            () -> {
-              System.gc();
-              return group.leaves() == 1;
-            });
+        .until(() -> {
+          System.gc();
+          return group.leaves() == 1;
+        });
     assertThat(group.committed(0)).isEqualTo(5);
   }
 

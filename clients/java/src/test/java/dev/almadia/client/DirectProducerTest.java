@@ -97,11 +97,10 @@ class DirectProducerTest {
   void aPartitionMovesOnlyWhenNothingOfItIsUnderWay() throws Exception {
     var mayOpen = new CountDownLatch(1);
     var leader =
-        service(
-            (stream, batch) -> {
-              awaitOpen(mayOpen);
-              return null;
-            });
+        service((stream, batch) -> {
+          awaitOpen(mayOpen);
+          return null;
+        });
     try (var homeServer = new ScriptedServer(home);
         var leaderServer = new ScriptedServer(leader);
         var client = clock.client(homeServer);

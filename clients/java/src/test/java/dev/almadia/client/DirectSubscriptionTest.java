@@ -330,10 +330,9 @@ class DirectSubscriptionTest {
     /** Until so many more records of every partition came. */
     void more(int records) {
       long[] before = nextOffsets.clone();
-      until(
-          () ->
-              IntStream.range(0, before.length)
-                  .allMatch(partition -> nextOffsets[partition] >= before[partition] + records));
+      until(() ->
+          IntStream.range(0, before.length)
+              .allMatch(partition -> nextOffsets[partition] >= before[partition] + records));
     }
 
     @Override

@@ -100,11 +100,10 @@ class FailureLogTest {
 
     assertThat(about("'throwing'"))
         .singleElement()
-        .satisfies(
-            one -> {
-              assertThat(one.getMessage()).contains("partition 0 of 'orders' at offset 0", "seek");
-              assertThat(one.getThrown()).isSameAs(thrown);
-            });
+        .satisfies(one -> {
+          assertThat(one.getMessage()).contains("partition 0 of 'orders' at offset 0", "seek");
+          assertThat(one.getThrown()).isSameAs(thrown);
+        });
   }
 
   @Test
@@ -198,11 +197,10 @@ class FailureLogTest {
                       .withTimeouts(Duration.ofHours(1), Duration.ofHours(24)))
               .send("key", "value");
       await()
-          .until(
-              () -> {
-                clock.pass(SafeListener.WAIT_LOGGED);
-                return !about("'unreachable' waits for a broker").isEmpty();
-              });
+          .until(() -> {
+            clock.pass(SafeListener.WAIT_LOGGED);
+            return !about("'unreachable' waits for a broker").isEmpty();
+          });
       assertThatThrownBy(client::close).hasMessageContaining("the producer was closed");
     }
 

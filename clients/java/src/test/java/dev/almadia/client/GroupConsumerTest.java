@@ -306,11 +306,10 @@ class GroupConsumerTest {
     ConsumerOptions sink =
         options()
             .withThreads(2)
-            .withOnRevoke(
-                partition -> {
-                  events.add("callback");
-                  mayReturn.join();
-                });
+            .withOnRevoke(partition -> {
+              events.add("callback");
+              mayReturn.join();
+            });
     try (GroupConsumer consumer = client.consumer(sink, this::note)) {
       await().until(() -> consumer.assignment().size() == 2);
       group.take(0);
@@ -602,12 +601,11 @@ class GroupConsumerTest {
     ConsumerOptions sink =
         options()
             .withManualCommits()
-            .withOnRevoke(
-                partition -> {
-                  assertThat(Thread.currentThread()).isSameAs(polling);
-                  assertThat(group.released()).isEmpty();
-                  made.join().commit();
-                });
+            .withOnRevoke(partition -> {
+              assertThat(Thread.currentThread()).isSameAs(polling);
+              assertThat(group.released()).isEmpty();
+              made.join().commit();
+            });
     try (GroupConsumer consumer = client.consumer(sink)) {
       made.complete(consumer);
       assertThat(poll(consumer)).hasSize(5);

@@ -67,16 +67,15 @@ class IdempotentProducerTest {
     var count = new AtomicInteger();
     ProducerOptions options =
         EACH_ALONE.withTimeouts(Duration.ofMillis(300), Duration.ofMinutes(1));
-    cluster.script.set(
-        batch -> {
-          if (count.incrementAndGet() % 7 != 3) {
-            return Fate.TAKE;
-          }
-          if (fate == Fate.TAKE_IN_SILENCE) {
-            clock.pass(options.ackTimeout());
-          }
-          return fate;
-        });
+    cluster.script.set(batch -> {
+      if (count.incrementAndGet() % 7 != 3) {
+        return Fate.TAKE;
+      }
+      if (fate == Fate.TAKE_IN_SILENCE) {
+        clock.pass(options.ackTimeout());
+      }
+      return fate;
+    });
     List<String> sent = new ArrayList<>();
 
     List<CompletableFuture<Acknowledged>> futures = new ArrayList<>();
@@ -128,14 +127,13 @@ class IdempotentProducerTest {
   @Test
   void aPartitionWithoutALeaderHoldsUpNoOther() throws Exception {
     var hasLeader = new AtomicBoolean();
-    cluster.script.set(
-        batch ->
-            batch.getPartition() == 0 && !hasLeader.get()
-                ? ScriptedServer.error(
-                    ErrorReason.ERROR_REASON_NO_LEADER,
-                    "nobody leads",
-                    Map.of("batch_id", String.valueOf(batch.getBatchId())))
-                : Fate.TAKE);
+    cluster.script.set(batch ->
+        batch.getPartition() == 0 && !hasLeader.get()
+            ? ScriptedServer.error(
+                ErrorReason.ERROR_REASON_NO_LEADER,
+                "nobody leads",
+                Map.of("batch_id", String.valueOf(batch.getBatchId())))
+            : Fate.TAKE);
     try (var server = new ScriptedServer(cluster.broker());
         var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
@@ -166,12 +164,11 @@ class IdempotentProducerTest {
         var client = clock.client(first, second);
         var producer = client.producer("t", EACH_ALONE)) {
       List<String> addresses = List.of(first.address().toString(), second.address().toString());
-      cluster.script.set(
-          batch -> {
-            cluster.leaders.put(random.nextInt(3), addresses.get(random.nextInt(2)));
-            int chance = random.nextInt(40);
-            return chance == 0 ? Fate.LOSE : chance == 1 ? Fate.TAKE_AND_BREAK : Fate.TAKE;
-          });
+      cluster.script.set(batch -> {
+        cluster.leaders.put(random.nextInt(3), addresses.get(random.nextInt(2)));
+        int chance = random.nextInt(40);
+        return chance == 0 ? Fate.LOSE : chance == 1 ? Fate.TAKE_AND_BREAK : Fate.TAKE;
+      });
       for (int i = 0; i < 1_500; i++) {
         int partition = i % 3;
         sent.computeIfAbsent(partition, p -> new ArrayList<>()).add("v" + i);
@@ -280,14 +277,13 @@ class IdempotentProducerTest {
 
   @Test
   void whatIsInDoubtWhenAProducerIsFencedIsUnknown() throws Exception {
-    cluster.script.set(
-        batch -> {
-          if (valueOf(batch).equals("b")) {
-            cluster.fence("orders-writer");
-            return Fate.TAKE_AND_BREAK;
-          }
-          return Fate.TAKE;
-        });
+    cluster.script.set(batch -> {
+      if (valueOf(batch).equals("b")) {
+        cluster.fence("orders-writer");
+        return Fate.TAKE_AND_BREAK;
+      }
+      return Fate.TAKE;
+    });
     try (var server = new ScriptedServer(cluster.broker());
         var client = clock.client(server);
         var producer = client.producer("t", NAMED)) {
@@ -300,14 +296,13 @@ class IdempotentProducerTest {
 
   @Test
   void anEvictedTransientProducerGoesOnAndDoublesNothing() throws Exception {
-    cluster.script.set(
-        batch -> {
-          if (valueOf(batch).equals("b")) {
-            cluster.forget(7);
-            return Fate.TAKE_AND_BREAK;
-          }
-          return Fate.TAKE;
-        });
+    cluster.script.set(batch -> {
+      if (valueOf(batch).equals("b")) {
+        cluster.forget(7);
+        return Fate.TAKE_AND_BREAK;
+      }
+      return Fate.TAKE;
+    });
     try (var server = new ScriptedServer(cluster.broker());
         var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
@@ -326,11 +321,10 @@ class IdempotentProducerTest {
         var client = clock.client(server);
         var producer = client.producer("t", EACH_ALONE)) {
       assertThat(producer.send(record("a"), 0)).succeedsWithin(HANG);
-      cluster.script.set(
-          batch -> {
-            cluster.forget(8);
-            return Fate.LOSE;
-          });
+      cluster.script.set(batch -> {
+        cluster.forget(8);
+        return Fate.LOSE;
+      });
       AlmadiaException failure = failureOf(producer.send(record("b"), 0));
       assertThat(failure).hasMessageContaining("deleted and created again");
       assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);

@@ -132,12 +132,11 @@ class ProducerTest {
       for (int t = 0; t < 4; t++) {
         String name = t + ":";
         Thread thread =
-            new Thread(
-                () -> {
-                  for (int i = 0; i < each; i++) {
-                    var unused = producer.send(record(name + i), name.hashCode() & 1);
-                  }
-                });
+            new Thread(() -> {
+              for (int i = 0; i < each; i++) {
+                var unused = producer.send(record(name + i), name.hashCode() & 1);
+              }
+            });
         thread.start();
         threads.add(thread);
       }
@@ -162,11 +161,10 @@ class ProducerTest {
         var producer = client.producer("t", EACH_ALONE)) {
       producer
           .core()
-          .locked(
-              () -> {
-                producer.core().locked(() -> order.add("answer"));
-                order.add("rest of the step");
-              });
+          .locked(() -> {
+            producer.core().locked(() -> order.add("answer"));
+            order.add("rest of the step");
+          });
     }
     assertThat(order).containsExactly("rest of the step", "answer");
   }
@@ -552,12 +550,11 @@ class ProducerTest {
         var client = clock.client(server);
         var producer = client.producer("t", options)) {
       var sending =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < 40; i++) {
-                  var unused = producer.send(record("0123456789"));
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 40; i++) {
+              var unused = producer.send(record("0123456789"));
+            }
+          });
       await().until(() -> producer.bufferedBytes() == 10 * each);
       await().during(Duration.ofMillis(100)).until(() -> service.heldCount() == 2);
       service.release();

@@ -123,17 +123,15 @@ class QueueTest {
     first.close();
     second.close();
     var closed =
-        inBackground(
-            () -> {
-              client.close();
-              return true;
-            });
+        inBackground(() -> {
+          client.close();
+          return true;
+        });
     await()
-        .until(
-            () -> {
-              clock.pass(HANG);
-              return closed.isDone();
-            });
+        .until(() -> {
+          clock.pass(HANG);
+          return closed.isDone();
+        });
   }
 
   private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
@@ -390,10 +388,9 @@ class QueueTest {
                 assertThat(e.reason() + " " + e.outcome())
                     .isEqualTo("INVALID_ARGUMENT NOT_APPLIED"));
     var settled =
-        inBackground(
-            () ->
-                queue.settle(
-                    List.of(Settlements.postpone("l0", delay), Settlements.delay("l1", delay))));
+        inBackground(() ->
+            queue.settle(
+                List.of(Settlements.postpone("l0", delay), Settlements.delay("l1", delay))));
     expect("RELEASE l1").answer(results(APPLIED));
     assertThat(settled.join()).map(SettleResult::hasFailure).containsExactly(true, false);
   }
@@ -595,11 +592,10 @@ class QueueTest {
   @Test
   void aPlainPostponeFallsBackToo() throws Exception {
     var postponed =
-        inBackground(
-            () -> {
-              client.queue("mail", "jobs").postpone("a", LEASE);
-              return true;
-            });
+        inBackground(() -> {
+          client.queue("mail", "jobs").postpone("a", LEASE);
+          return true;
+        });
     expect("POSTPONE a").fail("INVALID_ARGUMENT");
     expect("RELEASE a").answer(results(APPLIED));
     assertThat(postponed).succeedsWithin(HANG);
@@ -637,11 +633,10 @@ class QueueTest {
     clock.pass(Duration.ofSeconds(1));
     await().until(job::isCancelled);
     await()
-        .until(
-            () -> {
-              clock.pass(RunningJobs.GRACE);
-              return !settles.isEmpty();
-            });
+        .until(() -> {
+          clock.pass(RunningJobs.GRACE);
+          return !settles.isEmpty();
+        });
     expect("RELEASE l0").answer(results(APPLIED));
     assertEndsInTime(worker, () -> {}, "stuck in jobs");
     finish.release();
@@ -701,12 +696,11 @@ class QueueTest {
 
   private void assertEndsInTime(Worker worker, Runnable meanwhile, String message) {
     await()
-        .until(
-            () -> {
-              clock.pass(HANG);
-              meanwhile.run();
-              return worker.ended().isDone();
-            });
+        .until(() -> {
+          clock.pass(HANG);
+          meanwhile.run();
+          return worker.ended().isDone();
+        });
     assertThatThrownBy(worker.ended()::join).hasMessageContaining(message);
   }
 

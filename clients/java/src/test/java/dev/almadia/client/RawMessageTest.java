@@ -120,11 +120,10 @@ class RawMessageTest {
         ServerServiceDefinition.builder(ConsumerServiceGrpc.SERVICE_NAME)
             .addMethod(
                 ConsumerServiceGrpc.getSubscribeMethod().toBuilder(bytes, bytes).build(),
-                ServerCalls.asyncServerStreamingCall(
-                    (request, out) -> {
-                      calls.incrementAndGet();
-                      out.onNext(garbage);
-                    }))
+                ServerCalls.asyncServerStreamingCall((request, out) -> {
+                  calls.incrementAndGet();
+                  out.onNext(garbage);
+                }))
             .build();
     try (var server = new ScriptedServer(() -> service);
         var client = clock.client(server);

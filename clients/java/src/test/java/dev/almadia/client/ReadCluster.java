@@ -145,9 +145,8 @@ final class ReadCluster implements AutoCloseable {
       var call = (ServerCallStreamObserver<SubscribeResponse>) out;
       var reading = new Reading(request.getPartitionsList(), offsets, call);
       request.getPartitionsList().forEach(partition -> streams.put(partition, reading));
-      call.setOnCancelHandler(
-          () ->
-              request.getPartitionsList().forEach(partition -> streams.remove(partition, reading)));
+      call.setOnCancelHandler(() ->
+          request.getPartitionsList().forEach(partition -> streams.remove(partition, reading)));
       call.setOnReadyHandler(reading::send);
     }
 

@@ -69,14 +69,13 @@ class ReadOptionsTest {
     }
     assertThat(asked).extracting(request -> request.getStart().getOffset()).containsExactly(2L, 6L);
     assertThat(asked)
-        .allSatisfy(
-            request -> {
-              assertThat(request.getFilter()).isEqualTo(FILTER);
-              assertThat(request.getOnDataLoss()).isEqualTo(OnDataLoss.ON_DATA_LOSS_SKIP);
-              assertThat(request.getConsistency())
-                  .isEqualTo(ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS);
-              assertThat(request.getMaxStalenessMs()).isEqualTo(2_000);
-            });
+        .allSatisfy(request -> {
+          assertThat(request.getFilter()).isEqualTo(FILTER);
+          assertThat(request.getOnDataLoss()).isEqualTo(OnDataLoss.ON_DATA_LOSS_SKIP);
+          assertThat(request.getConsistency())
+              .isEqualTo(ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS);
+          assertThat(request.getMaxStalenessMs()).isEqualTo(2_000);
+        });
   }
 
   @Test

@@ -110,14 +110,8 @@ class SchemaClientTest {
     assertThat(client.schemas().encode("t", documents).stream().map(ByteString::toStringUtf8))
         .isEqualTo(documents);
     assertThat(encodes)
-        .extracting(
-            one ->
-                one.getTopic()
-                    + " "
-                    + one.getSubject()
-                    + one.getVersion()
-                    + " "
-                    + one.getJsonCount())
+        .extracting(one ->
+            one.getTopic() + " " + one.getSubject() + one.getVersion() + " " + one.getJsonCount())
         .containsExactly("t 0 10000", "t 0 10000", "t 3 5000");
   }
 

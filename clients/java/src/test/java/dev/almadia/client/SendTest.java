@@ -254,11 +254,10 @@ class SendTest {
 
   private static void awaitCollection(WeakReference<?> reference) {
     await()
-        .until(
-            () -> {
-              System.gc();
-              return reference.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return reference.refersTo(null);
+        });
   }
 
   @Test

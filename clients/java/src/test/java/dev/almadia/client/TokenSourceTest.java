@@ -56,11 +56,10 @@ class TokenSourceTest {
             "characters",
             "canary".repeat(11_000),
             "65536")
-        .forEach(
-            (text, problem) ->
-                assertThatThrownBy(() -> TokenSource.file(save(text)))
-                    .hasMessageContainingAll(problem, folder.toString())
-                    .hasMessageNotContaining("canary"));
+        .forEach((text, problem) ->
+            assertThatThrownBy(() -> TokenSource.file(save(text)))
+                .hasMessageContainingAll(problem, folder.toString())
+                .hasMessageNotContaining("canary"));
   }
 
   @Test
@@ -103,9 +102,8 @@ class TokenSourceTest {
   /** No channel is used, so nothing is resolved or connected. */
   @Test
   void needsTlsBeyondLoopbackAlsoForBrokersThatOthersName() {
-    assertThatThrownBy(
-            () ->
-                new ChannelFactory(ClientOptions.of("localhost:1,broker.invalid:1").withToken("t")))
+    assertThatThrownBy(() ->
+            new ChannelFactory(ClientOptions.of("localhost:1,broker.invalid:1").withToken("t")))
         .hasMessageContaining("broker.invalid:1 without TLS");
     ChannelFactory local =
         new ChannelFactory(ClientOptions.of("localhost:1,127.0.0.2:1,[::1]:1").withToken("t"));
@@ -130,10 +128,9 @@ class TokenSourceTest {
           call.close(Status.OK, new Metadata());
           return new ServerCall.Listener<>() {};
         };
-    return new ScriptedServer(
-        () ->
-            ServerServiceDefinition.builder(AccessServiceGrpc.SERVICE_NAME)
-                .addMethod(AccessServiceGrpc.getWhoAmIMethod(), handler)
-                .build());
+    return new ScriptedServer(() ->
+        ServerServiceDefinition.builder(AccessServiceGrpc.SERVICE_NAME)
+            .addMethod(AccessServiceGrpc.getWhoAmIMethod(), handler)
+            .build());
   }
 }

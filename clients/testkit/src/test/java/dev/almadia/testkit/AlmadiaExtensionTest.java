@@ -62,11 +62,10 @@ class AlmadiaExtensionTest {
         assertThat(send(THREE, "cut")).isEqualTo(1);
 
         THREE.heal();
-        soon.until(
-            () -> {
-              client.admin().transferLeadership("cut", 0, leader);
-              return leaderOfCut(client) == leader;
-            });
+        soon.until(() -> {
+          client.admin().transferLeadership("cut", 0, leader);
+          return leaderOfCut(client) == leader;
+        });
       }
     }
 
@@ -129,11 +128,8 @@ class AlmadiaExtensionTest {
       }
       assertThatThrownBy(() -> one.client().admin().getTopic("described"))
           .hasMessageContaining("no topic");
-      assertThatThrownBy(
-              () ->
-                  one.client()
-                      .reader()
-                      .fetch(FetchRequest.newBuilder().setTopic("fetched").build()))
+      assertThatThrownBy(() ->
+              one.client().reader().fetch(FetchRequest.newBuilder().setTopic("fetched").build()))
           .hasMessageContaining("no topic");
 
       assertThat(one.client().admin().listTopics(""))

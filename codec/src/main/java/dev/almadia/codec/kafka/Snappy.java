@@ -5,6 +5,7 @@ import dev.almadia.codec.CodecException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +88,7 @@ final class Snappy {
       blocks.add(new Snappy(data, stream.position(), blockBytes));
       stream.position(stream.position() + blockBytes);
     }
-    return blocks;
+    return Collections.unmodifiableList(blocks);
   }
 
   private long readSize() throws CodecException {

@@ -11,6 +11,7 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.StringReader;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -72,7 +73,7 @@ public final class Documents {
         keys.add(json.nextName());
         json.skipValue();
       }
-      return keys;
+      return Collections.unmodifiableSet(keys);
     } catch (IOException | IllegalStateException e) {
       return Set.of();
     }

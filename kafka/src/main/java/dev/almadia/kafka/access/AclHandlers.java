@@ -118,18 +118,16 @@ record AclHandlers(ClusterView cluster) {
       }
     }
     return send(context, change)
-        .thenApply(
-            outcome ->
-                new CreateAclsResponseData()
-                    .setResults(
-                        errors.stream()
-                            .map(error -> error.isFailure() ? error : outcome)
-                            .map(
-                                error ->
-                                    new CreateAclsResponseData.AclCreationResult()
-                                        .setErrorCode(error.error().code())
-                                        .setErrorMessage(error.message()))
-                            .toList()));
+        .thenApply(outcome ->
+            new CreateAclsResponseData()
+                .setResults(
+                    errors.stream()
+                        .map(error -> error.isFailure() ? error : outcome)
+                        .map(error ->
+                            new CreateAclsResponseData.AclCreationResult()
+                                .setErrorCode(error.error().code())
+                                .setErrorMessage(error.message()))
+                        .toList()));
   }
 
   CompletableFuture<DeleteAclsResponseData> delete(
@@ -173,19 +171,16 @@ record AclHandlers(ClusterView cluster) {
                 Objects.requireNonNull(byStaying.get(true)).stream().map(AclHandlers::bindingOf))
             .map(row -> DeleteAclsResponse.matchingAcl(row, isRole));
     return send(context, ChangeAclsRequest.newBuilder().addAllRemoved(stored))
-        .thenApply(
-            outcome ->
-                new DeleteAclsFilterResult()
-                    .setErrorMessage(null)
-                    .setMatchingAcls(
-                        Stream.concat(
-                                stored.stream()
-                                    .map(
-                                        acl ->
-                                            DeleteAclsResponse.matchingAcl(
-                                                bindingOf(acl), outcome)),
-                                refused)
-                            .toList()));
+        .thenApply(outcome ->
+            new DeleteAclsFilterResult()
+                .setErrorMessage(null)
+                .setMatchingAcls(
+                    Stream.concat(
+                            stored.stream()
+                                .map(
+                                    acl -> DeleteAclsResponse.matchingAcl(bindingOf(acl), outcome)),
+                            refused)
+                        .toList()));
   }
 
   private static CompletableFuture<ApiError> send(

@@ -49,11 +49,10 @@ record PasswordHandlers(ClusterView cluster) {
           Passwords.MECHANISMS.stream()
               .map(mechanism -> access.password(name, mechanism))
               .filter(Objects::nonNull)
-              .map(
-                  stored ->
-                      new CredentialInfo()
-                          .setMechanism((byte) stored.getMechanismValue())
-                          .setIterations(stored.getIterations()))
+              .map(stored ->
+                  new CredentialInfo()
+                      .setMechanism((byte) stored.getMechanismValue())
+                      .setIterations(stored.getIterations()))
               .toList();
       Errors error =
           duplicates.contains(name)
@@ -80,15 +79,14 @@ record PasswordHandlers(ClusterView cluster) {
     request.deletions().forEach(one -> changeOf.apply(one.name()).addRemovedValue(one.mechanism()));
     request
         .upsertions()
-        .forEach(
-            one ->
-                changeOf
-                    .apply(one.name())
-                    .addSaltedBuilder()
-                    .setMechanismValue(one.mechanism())
-                    .setIterations(one.iterations())
-                    .setSalt(ByteString.copyFrom(one.salt()))
-                    .setSaltedPassword(ByteString.copyFrom(one.saltedPassword())));
+        .forEach(one ->
+            changeOf
+                .apply(one.name())
+                .addSaltedBuilder()
+                .setMechanismValue(one.mechanism())
+                .setIterations(one.iterations())
+                .setSalt(ByteString.copyFrom(one.salt()))
+                .setSaltedPassword(ByteString.copyFrom(one.saltedPassword())));
     return AdminRequests.eachPart(
             context,
             changes.values(),
@@ -122,13 +120,12 @@ record PasswordHandlers(ClusterView cluster) {
     }
     return context
         .invoke(AccessServiceGrpc.getSetPasswordMethod(), change)
-        .thenAccept(
-            done -> {
-              if (!done.getChanged()) {
-                throw Errors.RESOURCE_NOT_FOUND.exception(
-                    "Attempt to delete a user credential that does not exist");
-              }
-            });
+        .thenAccept(done -> {
+          if (!done.getChanged()) {
+            throw Errors.RESOURCE_NOT_FOUND.exception(
+                "Attempt to delete a user credential that does not exist");
+          }
+        });
   }
 
   private static AlterUserScramCredentialsResult resultOf(String name, ApiError error) {

@@ -189,11 +189,10 @@ record QuotaHandlers(ClusterView cluster) {
         .setErrorMessage(error.message())
         .setEntity(
             entry.entity().stream()
-                .map(
-                    one ->
-                        new AlterClientQuotasResponseData.EntityData()
-                            .setEntityType(one.entityType())
-                            .setEntityName(one.entityName()))
+                .map(one ->
+                    new AlterClientQuotasResponseData.EntityData()
+                        .setEntityType(one.entityType())
+                        .setEntityName(one.entityName()))
                 .toList());
   }
 }

@@ -48,16 +48,15 @@ public final class AdminRequests {
     CompletableFuture<?> last = CompletableFuture.completedFuture(null);
     Executor afterPoll =
         task -> {
-          var unused = context.executor().schedule(task, 0, TimeUnit.MILLISECONDS);
+          var _ = context.executor().schedule(task, 0, TimeUnit.MILLISECONDS);
         };
     int count = 0;
     for (P part : parts) {
       Executor executor = ++count % PARTS_PER_TURN == 0 ? afterPoll : context.executor();
       last =
           last.thenComposeAsync(previous -> run.apply(part), executor)
-              .handle(
-                  (result, thrown) ->
-                      results.add(thrown == null ? result : refuse.apply(part, errorOf(thrown))));
+              .handle((result, thrown) ->
+                  results.add(thrown == null ? result : refuse.apply(part, errorOf(thrown))));
     }
     return last.thenApply(done -> results);
   }

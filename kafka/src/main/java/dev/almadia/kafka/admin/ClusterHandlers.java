@@ -85,26 +85,24 @@ final class ClusterHandlers {
     }
     BiPredicate<String, Integer> isAsked = partitionsOf(request);
     return gate.logBytes()
-        .thenApply(
-            sizes -> {
-              StoreSpace space = gate.space();
-              var directory =
-                  new DescribeLogDirsResult()
-                      .setLogDir(settings.data().toAbsolutePath().toString())
-                      .setTotalBytes(space.deviceBytes())
-                      .setUsableBytes(space.freeBytes());
-              for (TopicImage topic : cluster.topics()) {
-                List<DescribeLogDirsPartition> replicas = replicasOf(topic, isAsked, sizes);
-                if (!replicas.isEmpty()
-                    && context.shows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name())) {
-                  directory
-                      .topics()
-                      .add(
-                          new DescribeLogDirsTopic().setName(topic.name()).setPartitions(replicas));
-                }
-              }
-              return new DescribeLogDirsResponseData().setResults(List.of(directory));
-            });
+        .thenApply(sizes -> {
+          StoreSpace space = gate.space();
+          var directory =
+              new DescribeLogDirsResult()
+                  .setLogDir(settings.data().toAbsolutePath().toString())
+                  .setTotalBytes(space.deviceBytes())
+                  .setUsableBytes(space.freeBytes());
+          for (TopicImage topic : cluster.topics()) {
+            List<DescribeLogDirsPartition> replicas = replicasOf(topic, isAsked, sizes);
+            if (!replicas.isEmpty()
+                && context.shows(Permission.PERMISSION_TOPIC_DESCRIBE, topic.name())) {
+              directory
+                  .topics()
+                  .add(new DescribeLogDirsTopic().setName(topic.name()).setPartitions(replicas));
+            }
+          }
+          return new DescribeLogDirsResponseData().setResults(List.of(directory));
+        });
   }
 
   /** The request's own collection cannot be searched; see RequestParser. */

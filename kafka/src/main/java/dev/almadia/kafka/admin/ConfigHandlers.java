@@ -143,11 +143,10 @@ final class ConfigHandlers {
     var listed =
         Stream.concat(Stream.concat(topics, brokers), shownGroups)
             .filter(one -> types.contains(one.type))
-            .map(
-                one ->
-                    new ListConfigResourcesResponseData.ConfigResource()
-                        .setResourceType(one.type)
-                        .setResourceName(one.name))
+            .map(one ->
+                new ListConfigResourcesResponseData.ConfigResource()
+                    .setResourceType(one.type)
+                    .setResourceName(one.name))
             .toList();
     return new ListConfigResourcesResponseData().setConfigResources(listed);
   }
@@ -281,12 +280,11 @@ final class ConfigHandlers {
     for (var asked : request.resources()) {
       List<AlterableConfig> edits =
           asked.configs().stream()
-              .map(
-                  config ->
-                      new AlterableConfig()
-                          .setName(config.name())
-                          .setValue(config.value())
-                          .setConfigOperation(OpType.SET.id()))
+              .map(config ->
+                  new AlterableConfig()
+                      .setName(config.name())
+                      .setValue(config.value())
+                      .setConfigOperation(OpType.SET.id()))
               .toList();
       changes.add(
           new Change(new Resource(asked.resourceType(), asked.resourceName()), edits, true));
@@ -308,12 +306,11 @@ final class ConfigHandlers {
       RequestContext context, IncrementalAlterConfigsRequestData request) {
     List<Change> changes =
         request.resources().stream()
-            .map(
-                asked ->
-                    new Change(
-                        new Resource(asked.resourceType(), asked.resourceName()),
-                        asked.configs(),
-                        false))
+            .map(asked ->
+                new Change(
+                    new Resource(asked.resourceType(), asked.resourceName()),
+                    asked.configs(),
+                    false))
             .toList();
     return changeAll(
             context,
@@ -470,21 +467,20 @@ final class ConfigHandlers {
     return attempt
         .get()
         .thenApply(changed -> Ok.OK)
-        .exceptionallyCompose(
-            thrown -> {
-              BrokerError error = Statuses.errorOf(thrown);
-              if (error == null
-                  || error.reason() != ErrorReason.ERROR_REASON_ETAG_MISMATCH
-                  || number == ATTEMPTS_MAX) {
-                return CompletableFuture.failedFuture(thrown);
-              }
-              CompletableFuture<Integer> paused = new CompletableFuture<>();
-              var unused =
-                  context
-                      .executor()
-                      .schedule(() -> paused.complete(number + 1), RETRY_MS, TimeUnit.MILLISECONDS);
-              return paused.thenCompose(next -> retried(context, attempt, next));
-            });
+        .exceptionallyCompose(thrown -> {
+          BrokerError error = Statuses.errorOf(thrown);
+          if (error == null
+              || error.reason() != ErrorReason.ERROR_REASON_ETAG_MISMATCH
+              || number == ATTEMPTS_MAX) {
+            return CompletableFuture.failedFuture(thrown);
+          }
+          CompletableFuture<Integer> paused = new CompletableFuture<>();
+          var _ =
+              context
+                  .executor()
+                  .schedule(() -> paused.complete(number + 1), RETRY_MS, TimeUnit.MILLISECONDS);
+          return paused.thenCompose(next -> retried(context, attempt, next));
+        });
   }
 
   /**

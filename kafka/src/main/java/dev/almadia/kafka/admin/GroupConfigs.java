@@ -72,20 +72,17 @@ record GroupConfigs(
   CompletableFuture<Set<String>> configured() {
     return calls
         .list()
-        .thenApply(
-            all -> {
-              Set<String> names = new TreeSet<>();
-              all.stream()
-                  .filter(one -> one.getConfig().getSerializedSize() > 0)
-                  .forEach(one -> names.add(one.getGroup()));
-              cluster.image().queueGroups().keySet().stream()
-                  .filter(
-                      name ->
-                          ShareConfigs.describe(queueConfigOf(name)).stream()
-                              .anyMatch(GroupConfigs::isSet))
-                  .forEach(names::add);
-              return names;
-            });
+        .thenApply(all -> {
+          Set<String> names = new TreeSet<>();
+          all.stream()
+              .filter(one -> one.getConfig().getSerializedSize() > 0)
+              .forEach(one -> names.add(one.getGroup()));
+          cluster.image().queueGroups().keySet().stream()
+              .filter(name ->
+                  ShareConfigs.describe(queueConfigOf(name)).stream().anyMatch(GroupConfigs::isSet))
+              .forEach(names::add);
+          return names;
+        });
   }
 
   private static boolean isSet(ConfigRow row) {
@@ -95,27 +92,25 @@ record GroupConfigs(
   private CompletableFuture<List<ConfigRow>> rowsOf(RequestContext context, String group) {
     return calls
         .describe(group)
-        .thenApply(
-            found -> {
-              ConsumerGroupConfig config =
-                  found.orElse(GroupRecord.getDefaultInstance()).getConfig();
-              List<ConfigRow> rows =
-                  Lists.newArrayList(
-                      row(
-                          HEARTBEAT,
-                          ConsumerConfigs.heartbeatIntervalMs(config),
-                          config.hasHeartbeatIntervalMs(),
-                          "How often members send heartbeats."),
-                      row(
-                          SESSION,
-                          ConsumerConfigs.sessionTimeoutMs(config),
-                          config.hasSessionTimeoutMs(),
-                          "A member is removed after this much silence."));
-              if (cluster.uses(Feature.QUEUES)) {
-                rows.addAll(ShareConfigs.describe(shownTo(context, queueConfigOf(group))));
-              }
-              return rows.stream().map(GroupConfigs::withFallback).toList();
-            });
+        .thenApply(found -> {
+          ConsumerGroupConfig config = found.orElse(GroupRecord.getDefaultInstance()).getConfig();
+          List<ConfigRow> rows =
+              Lists.newArrayList(
+                  row(
+                      HEARTBEAT,
+                      ConsumerConfigs.heartbeatIntervalMs(config),
+                      config.hasHeartbeatIntervalMs(),
+                      "How often members send heartbeats."),
+                  row(
+                      SESSION,
+                      ConsumerConfigs.sessionTimeoutMs(config),
+                      config.hasSessionTimeoutMs(),
+                      "A member is removed after this much silence."));
+          if (cluster.uses(Feature.QUEUES)) {
+            rows.addAll(ShareConfigs.describe(shownTo(context, queueConfigOf(group))));
+          }
+          return rows.stream().map(GroupConfigs::withFallback).toList();
+        });
   }
 
   private static QueueConfig shownTo(RequestContext context, QueueConfig config) {
@@ -257,18 +252,16 @@ record GroupConfigs(
             : context.invoke(QueueServiceGrpc.getUpdateQueueGroupMethod(), update);
     for (int race = 0; race < RACES_MAX; race++) {
       done =
-          done.exceptionallyCompose(
-              thrown ->
-                  isRace(Statuses.errorOf(thrown))
-                      ? context.invoke(QueueServiceGrpc.getUpdateQueueGroupMethod(), update)
-                      : CompletableFuture.failedFuture(thrown));
+          done.exceptionallyCompose(thrown ->
+              isRace(Statuses.errorOf(thrown))
+                  ? context.invoke(QueueServiceGrpc.getUpdateQueueGroupMethod(), update)
+                  : CompletableFuture.failedFuture(thrown));
     }
     // Only the metadata leader knows that a group is missing, and so has nothing to delete.
-    return done.exceptionallyCompose(
-        thrown ->
-            onlyDeletes && KafkaErrors.of(thrown).is(Errors.GROUP_ID_NOT_FOUND)
-                ? CompletableFuture.completedFuture(UpdateQueueGroupResponse.getDefaultInstance())
-                : CompletableFuture.failedFuture(thrown));
+    return done.exceptionallyCompose(thrown ->
+        onlyDeletes && KafkaErrors.of(thrown).is(Errors.GROUP_ID_NOT_FOUND)
+            ? CompletableFuture.completedFuture(UpdateQueueGroupResponse.getDefaultInstance())
+            : CompletableFuture.failedFuture(thrown));
   }
 
   private static boolean isRace(@Nullable BrokerError error) {
@@ -286,17 +279,14 @@ record GroupConfigs(
             .setConfigure(change)
             .build();
     return CallRights.within(context.call().context(), () -> calls.send(request))
-        .thenAccept(
-            response -> {
-              Errors error = Errors.forCode((short) response.getError());
-              if (error != Errors.NONE) {
-                throw error.exception(
-                    error == Errors.INVALID_CONFIG
-                        ? HEARTBEAT + " must be below " + SESSION
-                        : null);
-              }
-              context.auditChange("groups/" + group);
-            });
+        .thenAccept(response -> {
+          Errors error = Errors.forCode((short) response.getError());
+          if (error != Errors.NONE) {
+            throw error.exception(
+                error == Errors.INVALID_CONFIG ? HEARTBEAT + " must be below " + SESSION : null);
+          }
+          context.auditChange("groups/" + group);
+        });
   }
 
   /** 0 for a config that returns to its default. */

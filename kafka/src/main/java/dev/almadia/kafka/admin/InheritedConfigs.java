@@ -155,16 +155,14 @@ record InheritedConfigs(TopicConfigMapping mapping, TopicDefaults defaults) {
     lost.stream()
         .filter(name -> !TopicConfigKeys.SETTINGS.containsKey(name))
         .forEach(name -> cluster.add(labelOf(name)));
-    TopicConfigKeys.SETTINGS.forEach(
-        (name, setting) -> {
-          boolean isOpen =
-              topic.getTopicId() == 0 || lost.contains(name) || !setting.isSame(from, to);
-          if (wanted.contains(name)) {
-            own.add(setting.key());
-          } else if (isOpen && takesDefault(setting, after)) {
-            cluster.add(setting.key());
-          }
-        });
+    TopicConfigKeys.SETTINGS.forEach((name, setting) -> {
+      boolean isOpen = topic.getTopicId() == 0 || lost.contains(name) || !setting.isSame(from, to);
+      if (wanted.contains(name)) {
+        own.add(setting.key());
+      } else if (isOpen && takesDefault(setting, after)) {
+        cluster.add(setting.key());
+      }
+    });
     return SettingSources.newBuilder().addAllOwn(own).addAllCluster(cluster).build();
   }
 

@@ -41,15 +41,13 @@ final class LogDirMoves
       RequestContext context, AlterReplicaLogDirsRequestData request) {
     AdminRequests.requireClusterAccess(context, Permission.PERMISSION_CLUSTER_OPERATE);
     return gate.logBytes()
-        .thenApply(
-            sizes -> {
-              List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
-              for (var dir : request.dirs()) {
-                dir.topics()
-                    .forEach(topic -> results.add(resultOf(dir.path(), topic, sizes.keySet())));
-              }
-              return new AlterReplicaLogDirsResponseData().setResults(results);
-            });
+        .thenApply(sizes -> {
+          List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
+          for (var dir : request.dirs()) {
+            dir.topics().forEach(topic -> results.add(resultOf(dir.path(), topic, sizes.keySet())));
+          }
+          return new AlterReplicaLogDirsResponseData().setResults(results);
+        });
   }
 
   private AlterReplicaLogDirTopicResult resultOf(

@@ -58,11 +58,9 @@ final class MembershipHandlers {
       throw Errors.NOT_LEADER_OR_FOLLOWER.exception();
     }
     return gate.quorum(leaderId)
-        .thenApply(
-            quorum ->
-                responseOf(
-                    quorum.orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception),
-                    context.version()));
+        .thenApply(quorum ->
+            responseOf(
+                quorum.orElseThrow(Errors.NOT_LEADER_OR_FOLLOWER::exception), context.version()));
   }
 
   private DescribeQuorumResponseData responseOf(Quorum quorum, int version) {

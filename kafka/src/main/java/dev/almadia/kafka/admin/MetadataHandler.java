@@ -59,37 +59,36 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
   public CompletableFuture<MetadataResponseData> handle(
       RequestContext context, MetadataRequestData request) {
     return describeCurrent(context, request)
-        .thenApply(
-            described -> {
-              var response =
-                  new MetadataResponseData()
-                      .setClusterId(cluster.image().clusterId())
-                      .setControllerId(cluster.nodeId());
-              for (Node node : cluster.nodes()) {
-                response
-                    .brokers()
-                    .add(
-                        new MetadataResponseBroker()
-                            .setNodeId(node.id())
-                            .setHost(node.host())
-                            .setPort(node.port())
-                            .setRack(node.rack()));
-              }
-              for (MetadataResponseTopic topic : described) {
-                if (request.includeTopicAuthorizedOperations() && topic.errorCode() == 0) {
-                  topic.setTopicAuthorizedOperations(
-                      AuthorizedOperations.ofTopic(context, topic.name()));
-                }
-              }
-              KeyedRows.fillByName(
-                  response.topics(),
-                  described,
-                  MetadataResponseTopic::name,
-                  MetadataResponseTopic::setName);
-              return request.includeClusterAuthorizedOperations()
-                  ? response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(context))
-                  : response;
-            });
+        .thenApply(described -> {
+          var response =
+              new MetadataResponseData()
+                  .setClusterId(cluster.image().clusterId())
+                  .setControllerId(cluster.nodeId());
+          for (Node node : cluster.nodes()) {
+            response
+                .brokers()
+                .add(
+                    new MetadataResponseBroker()
+                        .setNodeId(node.id())
+                        .setHost(node.host())
+                        .setPort(node.port())
+                        .setRack(node.rack()));
+          }
+          for (MetadataResponseTopic topic : described) {
+            if (request.includeTopicAuthorizedOperations() && topic.errorCode() == 0) {
+              topic.setTopicAuthorizedOperations(
+                  AuthorizedOperations.ofTopic(context, topic.name()));
+            }
+          }
+          KeyedRows.fillByName(
+              response.topics(),
+              described,
+              MetadataResponseTopic::name,
+              MetadataResponseTopic::setName);
+          return request.includeClusterAuthorizedOperations()
+              ? response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(context))
+              : response;
+        });
   }
 
   /** Admin clients take an unknown topic as final, so it needs a barrier. */
@@ -163,14 +162,12 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
     }
     return topics
         .createWithDefaults(context, missing)
-        .thenApply(
-            results ->
-                results.stream().collect(Collectors.toMap(CreatableTopicResult::name, one -> one)))
-        .thenApply(
-            created ->
-                found.stream()
-                    .map(topic -> afterCreation(context, topic, created.get(topic.name())))
-                    .toList());
+        .thenApply(results ->
+            results.stream().collect(Collectors.toMap(CreatableTopicResult::name, one -> one)))
+        .thenApply(created ->
+            found.stream()
+                .map(topic -> afterCreation(context, topic, created.get(topic.name())))
+                .toList());
   }
 
   /** The versions before topic ids cannot send a null name. */

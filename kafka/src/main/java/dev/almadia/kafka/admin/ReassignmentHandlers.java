@@ -265,9 +265,8 @@ final class ReassignmentHandlers {
       if (!moves.results.isEmpty()) {
         steps.add(new Step(() -> start(moves.request), moves.results));
       }
-      factorChanges.forEach(
-          (name, change) ->
-              steps.add(new Step(() -> changeFactor(name, change.request), change.results)));
+      factorChanges.forEach((name, change) ->
+          steps.add(new Step(() -> changeFactor(name, change.request), change.results)));
       return AdminRequests.eachPart(
           context,
           steps,

@@ -155,14 +155,13 @@ public final class ShareConfigs {
 
   static List<ConfigRow> describe(QueueConfig config) {
     List<ConfigRow> rows = new ArrayList<>();
-    KEYS.forEach(
-        (name, key) -> {
-          String value = valueOf(config, name);
-          boolean isSet =
-              !value.equals(key.fallback) || !config.getKafkaConfigsOrDefault(name, "").isEmpty();
-          var source = isSet ? ConfigSource.GROUP_CONFIG : ConfigSource.DEFAULT_CONFIG;
-          rows.add(new ConfigRow(name, value, key.type, source, key.documentation));
-        });
+    KEYS.forEach((name, key) -> {
+      String value = valueOf(config, name);
+      boolean isSet =
+          !value.equals(key.fallback) || !config.getKafkaConfigsOrDefault(name, "").isEmpty();
+      var source = isSet ? ConfigSource.GROUP_CONFIG : ConfigSource.DEFAULT_CONFIG;
+      rows.add(new ConfigRow(name, value, key.type, source, key.documentation));
+    });
     return rows;
   }
 
@@ -173,18 +172,17 @@ public final class ShareConfigs {
    */
   public static QueueConfig copyOf(Map<String, String> values, List<String> refused) {
     QueueConfig.Builder config = DEFAULTS.toBuilder();
-    KEYS.forEach(
-        (name, key) -> {
-          String text = values.getOrDefault(name, key.fallback);
-          try {
-            String value = checked(name, text);
-            if (!value.equals(key.fallback)) {
-              apply(name, value, config.putKafkaConfigs(name, value));
-            }
-          } catch (ConfigException e) {
-            refused.add(name + "=" + SafeText.of(text));
-          }
-        });
+    KEYS.forEach((name, key) -> {
+      String text = values.getOrDefault(name, key.fallback);
+      try {
+        String value = checked(name, text);
+        if (!value.equals(key.fallback)) {
+          apply(name, value, config.putKafkaConfigs(name, value));
+        }
+      } catch (ConfigException e) {
+        refused.add(name + "=" + SafeText.of(text));
+      }
+    });
     return config.build();
   }
 

@@ -318,17 +318,16 @@ final class TopicConfigMapping {
     var unmet = UnmetConfigs.of(topic);
     return TopicConfigKeys.all().stream()
         .filter(key -> !key.internalConfig || overrides.containsKey(key.name))
-        .map(
-            key ->
-                new ConfigRow(
-                    key.name,
-                    valueShown(topic, overrides, key.name),
-                    key.type,
-                    overrides.containsKey(key.name)
-                        ? ConfigSource.TOPIC_CONFIG
-                        : ConfigSource.DEFAULT_CONFIG,
-                    UnmetConfigs.documentation(unmet, key.name, key.documentation),
-                    TopicConfigKeys.fallbackOf(key.name)))
+        .map(key ->
+            new ConfigRow(
+                key.name,
+                valueShown(topic, overrides, key.name),
+                key.type,
+                overrides.containsKey(key.name)
+                    ? ConfigSource.TOPIC_CONFIG
+                    : ConfigSource.DEFAULT_CONFIG,
+                UnmetConfigs.documentation(unmet, key.name, key.documentation),
+                TopicConfigKeys.fallbackOf(key.name)))
         .toList();
   }
 }

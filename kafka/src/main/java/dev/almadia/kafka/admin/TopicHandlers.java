@@ -104,12 +104,11 @@ final class TopicHandlers {
       RequestContext context, List<String> names) {
     List<CreatableTopic> topics =
         names.stream()
-            .map(
-                name ->
-                    new CreatableTopic()
-                        .setName(name)
-                        .setNumPartitions(DEFAULT)
-                        .setReplicationFactor(DEFAULT))
+            .map(name ->
+                new CreatableTopic()
+                    .setName(name)
+                    .setNumPartitions(DEFAULT)
+                    .setReplicationFactor(DEFAULT))
             .toList();
     return createAll(context, topics, false, LEADERS_WAIT_MS);
   }
@@ -118,16 +117,15 @@ final class TopicHandlers {
       RequestContext context, CreateTopicsRequestData request) {
     long waitMs = Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS);
     return createAll(context, request.topics(), request.validateOnly(), waitMs)
-        .thenApply(
-            results -> {
-              var response = new CreateTopicsResponseData();
-              KeyedRows.fillByName(
-                  response.topics(),
-                  results,
-                  CreatableTopicResult::name,
-                  CreatableTopicResult::setName);
-              return response;
-            });
+        .thenApply(results -> {
+          var response = new CreateTopicsResponseData();
+          KeyedRows.fillByName(
+              response.topics(),
+              results,
+              CreatableTopicResult::name,
+              CreatableTopicResult::setName);
+          return response;
+        });
   }
 
   private CompletableFuture<List<CreatableTopicResult>> createAll(
@@ -177,11 +175,10 @@ final class TopicHandlers {
     }
     return context
         .invoke(TopicServiceGrpc.getCreateTopicMethod(), request.build())
-        .thenCompose(
-            created ->
-                cluster
-                    .awaitIds(LongStream.of(created.getTopic().getTopicId()))
-                    .thenApply(known -> shownTo(context, resultOf(created.getTopic()))));
+        .thenCompose(created ->
+            cluster
+                .awaitIds(LongStream.of(created.getTopic().getTopicId()))
+                .thenApply(known -> shownTo(context, resultOf(created.getTopic()))));
   }
 
   private InheritedConfigs inherited() {
@@ -293,7 +290,7 @@ final class TopicHandlers {
     if (topics.isEmpty() || waitMs <= 0) {
       led.complete(topics.isEmpty());
     } else {
-      var unused =
+      var _ =
           context
               .executor()
               .schedule(
@@ -308,10 +305,9 @@ final class TopicHandlers {
   private boolean lacksLeader(@Nullable TopicImage topic) {
     return topic != null
         && topic.partitions().stream()
-            .anyMatch(
-                partition ->
-                    cluster.leader(topic, partition.partition()).error()
-                        == Errors.LEADER_NOT_AVAILABLE);
+            .anyMatch(partition ->
+                cluster.leader(topic, partition.partition()).error()
+                    == Errors.LEADER_NOT_AVAILABLE);
   }
 
   CompletableFuture<CreatePartitionsResponseData> grow(
@@ -327,23 +323,21 @@ final class TopicHandlers {
                 throw new InvalidRequestException("Duplicate topic name.");
               }
               return growOne(context, topic, request.validateOnly())
-                  .thenApply(
-                      updated -> {
-                        if (!request.validateOnly()) {
-                          grown.add(cluster.uuidOf(updated.getTopic().getTopicId()));
-                        }
-                        return new CreatePartitionsTopicResult().setName(topic.name());
-                      });
+                  .thenApply(updated -> {
+                    if (!request.validateOnly()) {
+                      grown.add(cluster.uuidOf(updated.getTopic().getTopicId()));
+                    }
+                    return new CreatePartitionsTopicResult().setName(topic.name());
+                  });
             },
             (topic, error) ->
                 new CreatePartitionsTopicResult()
                     .setName(topic.name())
                     .setErrorCode(error.error().code())
                     .setErrorMessage(error.message()))
-        .thenCompose(
-            results ->
-                awaitLeaders(context, grown, Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS))
-                    .thenApply(usable -> new CreatePartitionsResponseData().setResults(results)));
+        .thenCompose(results ->
+            awaitLeaders(context, grown, Math.min(request.timeoutMs() / 2, LEADERS_WAIT_MS))
+                .thenApply(usable -> new CreatePartitionsResponseData().setResults(results)));
   }
 
   private CompletableFuture<UpdateTopicResponse> growOne(
@@ -369,11 +363,10 @@ final class TopicHandlers {
       if (!cluster.isProxy()) {
         wanted
             .assignments()
-            .forEach(
-                replicas ->
-                    request
-                        .addAssignmentsBuilder()
-                        .addAllBrokerIds(cluster.brokerIdsOf(replicas.brokerIds())));
+            .forEach(replicas ->
+                request
+                    .addAssignmentsBuilder()
+                    .addAllBrokerIds(cluster.brokerIdsOf(replicas.brokerIds())));
       }
     }
     return context.invoke(TopicServiceGrpc.getUpdateTopicMethod(), request.build());
@@ -400,16 +393,15 @@ final class TopicHandlers {
                     .setTopicId(target.topicId())
                     .setErrorCode(error.error().code())
                     .setErrorMessage(error.message()))
-        .thenCompose(
-            results -> {
-              var response = new DeleteTopicsResponseData();
-              KeyedRows.fillByName(
-                  response.responses(),
-                  results,
-                  DeletableTopicResult::name,
-                  DeletableTopicResult::setName);
-              return gate.awaitPropagation().thenApply(known -> response);
-            });
+        .thenCompose(results -> {
+          var response = new DeleteTopicsResponseData();
+          KeyedRows.fillByName(
+              response.responses(),
+              results,
+              DeletableTopicResult::name,
+              DeletableTopicResult::setName);
+          return gate.awaitPropagation().thenApply(known -> response);
+        });
   }
 
   private CompletableFuture<DeletableTopicResult> deleteOne(

@@ -109,14 +109,12 @@ public final class CarriedCalls {
         .<CompletableFuture<?>>map(method -> invoke(context, method, bytes))
         .orElseGet(() -> Async.refused(Errors.invalid("method", name, "call it on the gRPC port")))
         .thenApply(answer -> with(response, MESSAGE_TAG, answer))
-        .exceptionallyCompose(
-            thrown -> {
-              BrokerError error = Statuses.errorOf(thrown);
-              return error == null
-                  ? CompletableFuture.failedFuture(thrown)
-                  : CompletableFuture.completedFuture(
-                      with(response, FAILURE_TAG, Failures.of(error)));
-            });
+        .exceptionallyCompose(thrown -> {
+          BrokerError error = Statuses.errorOf(thrown);
+          return error == null
+              ? CompletableFuture.failedFuture(thrown)
+              : CompletableFuture.completedFuture(with(response, FAILURE_TAG, Failures.of(error)));
+        });
   }
 
   private static <Q> CompletableFuture<?> invoke(

@@ -100,7 +100,7 @@ public final class KafkaErrors {
       return new ApiError(
           Errors.forException(refusal), Failures.oneLine(String.valueOf(refusal.getMessage())));
     }
-    var unused = Defects.current().internalError("a Kafka request", thrown);
+    var _ = Defects.current().internalError("a Kafka request", thrown);
     return new ApiError(Errors.UNKNOWN_SERVER_ERROR);
   }
 

@@ -105,25 +105,24 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
               context.version(),
               () ->
                   sessions.register(context, session, 1 + data.broker().random(Integer.MAX_VALUE)))
-          .forEach(
-              (key, wanted) -> {
-                RequestedTopic topic = topics.computeIfAbsent(key.topic(), this::find);
-                Errors error =
-                    claimsReplica
-                        ? Errors.TOPIC_AUTHORIZATION_FAILED
-                        : topic.check(key.partition(), wanted.leaderEpoch());
-                parts.add(new Part(key, topic, error));
-                if (error == Errors.NONE) {
-                  fetch.addReads(
-                      KafkaRead.newBuilder()
-                          .setGroupId(topic.groupId(key.partition()))
-                          .setOffset(wanted.offset())
-                          .setMaxBytes(wanted.bytesMax()));
-                } else if (error == Errors.FENCED_LEADER_EPOCH
-                    || error == Errors.UNKNOWN_LEADER_EPOCH) {
-                  fetch.clearMaxWaitMs();
-                }
-              });
+          .forEach((key, wanted) -> {
+            RequestedTopic topic = topics.computeIfAbsent(key.topic(), this::find);
+            Errors error =
+                claimsReplica
+                    ? Errors.TOPIC_AUTHORIZATION_FAILED
+                    : topic.check(key.partition(), wanted.leaderEpoch());
+            parts.add(new Part(key, topic, error));
+            if (error == Errors.NONE) {
+              fetch.addReads(
+                  KafkaRead.newBuilder()
+                      .setGroupId(topic.groupId(key.partition()))
+                      .setOffset(wanted.offset())
+                      .setMaxBytes(wanted.bytesMax()));
+            } else if (error == Errors.FENCED_LEADER_EPOCH
+                || error == Errors.UNKNOWN_LEADER_EPOCH) {
+              fetch.clearMaxWaitMs();
+            }
+          });
       if (fetch.getReadsCount() == 0) {
         fetch.clearMaxWaitMs();
       }
@@ -147,7 +146,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
                 .map(
                     result -> result.toBuilder().clearPieces().clearRanges().clearAborted().build())
                 .toList();
-        return Async.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(unused -> empty);
+        return Async.pause(data.broker(), EXHAUSTED_PAUSE_MS).thenApply(_ -> empty);
       }
 
       return CompletableFuture.completedFuture(results);

@@ -133,7 +133,7 @@ final class FetchSession {
 
   synchronized void close() {
     // A full request goes on to use this object, so its holding stays open.
-    boolean unused = memory.trySetFromSpare(0);
+    boolean _ = memory.trySetFromSpare(0);
     id = FetchMetadata.INVALID_SESSION_ID;
     partitions = new LinkedHashMap<>();
     told = new HashMap<>();

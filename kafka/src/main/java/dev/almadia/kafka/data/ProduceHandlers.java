@@ -102,14 +102,13 @@ final class ProduceHandlers {
         var answers = new TopicProduceResponse().setName(sent.name()).setTopicId(sent.topicId());
         topics.add(answers);
         sent.partitionData()
-            .forEach(
-                partition ->
-                    answers.partitionResponses().add(append(topic, partition, request.acks())));
+            .forEach(partition ->
+                answers.partitionResponses().add(append(topic, partition, request.acks())));
       }
       KeyedRows.fillByName(
           response.responses(), topics, TopicProduceResponse::name, TopicProduceResponse::setName);
       return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
-          .thenApply(unused -> response);
+          .thenApply(_ -> response);
     }
 
     /** Returns an answer that is filled in when the write ends. */
@@ -129,19 +128,18 @@ final class ProduceHandlers {
       writes.add(
           session
               .append(topic.image(), sent.index(), batch, transactional, context.call())
-              .thenAccept(
-                  result -> {
-                    GroupView view = data.broker().raft().view(topic.groupId(answer.index()));
-                    answer.setLogStartOffset(view == null ? -1 : view.logStartOffset());
-                    if (result.isRefused()) {
-                      refuse(topic, answer, result.error());
-                    } else {
-                      long timeMs = result.value().getAppendTimeMs();
-                      answer
-                          .setBaseOffset(result.value().getFirstOffset())
-                          .setLogAppendTimeMs(batch.isLogAppendTime() && timeMs != 0 ? timeMs : -1);
-                    }
-                  }));
+              .thenAccept(result -> {
+                GroupView view = data.broker().raft().view(topic.groupId(answer.index()));
+                answer.setLogStartOffset(view == null ? -1 : view.logStartOffset());
+                if (result.isRefused()) {
+                  refuse(topic, answer, result.error());
+                } else {
+                  long timeMs = result.value().getAppendTimeMs();
+                  answer
+                      .setBaseOffset(result.value().getFirstOffset())
+                      .setLogAppendTimeMs(batch.isLogAppendTime() && timeMs != 0 ? timeMs : -1);
+                }
+              }));
       return answer;
     }
 

@@ -169,20 +169,17 @@ final class ShareHandlers {
             closed ->
                 sessions
                     .closeAll(opener)
-                    .forEach(
-                        (key, left) -> {
-                          Async.detach(ShareSettlements.release(queues, call, key.group(), left));
-                        }),
+                    .forEach((key, left) -> {
+                      Async.detach(ShareSettlements.release(queues, call, key.group(), left));
+                    }),
             context.executor());
     return opener;
   }
 
   private CompletableFuture<ShareFetchResponseData> limitReached() {
     return Async.pause(data.broker(), PAUSE_MS)
-        .thenApply(
-            paused ->
-                new ShareFetchResponseData()
-                    .setErrorCode(Errors.SHARE_SESSION_LIMIT_REACHED.code()));
+        .thenApply(paused ->
+            new ShareFetchResponseData().setErrorCode(Errors.SHARE_SESSION_LIMIT_REACHED.code()));
   }
 
   /** One request. */
@@ -227,33 +224,30 @@ final class ShareHandlers {
       response.row(id, partition);
       List<AcknowledgementBatch> joined =
           acknowledged
-              .computeIfAbsent(id, unused -> new HashMap<>())
-              .computeIfAbsent(partition, unused -> new ArrayList<>());
+              .computeIfAbsent(id, _ -> new HashMap<>())
+              .computeIfAbsent(partition, _ -> new ArrayList<>());
       if (!joined.equals(batches)) {
         joined.addAll(batches);
       }
     }
 
     void settle() {
-      acknowledged.forEach(
-          (id, partitions) ->
-              partitions.forEach(
-                  (partition, batches) -> parts.add(settle(id, partition, batches))));
+      acknowledged.forEach((id, partitions) ->
+          partitions.forEach((partition, batches) -> parts.add(settle(id, partition, batches))));
     }
 
     private CompletableFuture<Void> settle(
         Uuid id, int partition, List<AcknowledgementBatch> batches) {
       return settlements
           .settle(topic(id), partition, batches)
-          .thenAccept(
-              error -> {
-                if (error.isFailure()) {
-                  response
-                      .row(id, partition)
-                      .setAcknowledgeErrorCode(error.error().code())
-                      .setAcknowledgeErrorMessage(error.message());
-                }
-              });
+          .thenAccept(error -> {
+            if (error.isFailure()) {
+              response
+                  .row(id, partition)
+                  .setAcknowledgeErrorCode(error.error().code())
+                  .setAcknowledgeErrorMessage(error.message());
+            }
+          });
     }
 
     /** If the session ended meanwhile, this request may have put leases into the closed session. */
@@ -286,15 +280,14 @@ final class ShareHandlers {
       List<Source> sources = new ArrayList<>();
       session
           .topics()
-          .forEach(
-              (id, partitions) -> {
-                List<Integer> served = partitions.stream().filter(one -> serves(id, one)).toList();
-                if (!served.isEmpty()) {
-                  TopicImage topic = topic(id).image();
-                  var asked = limits.toBuilder().setTopic(topic.name()).addAllPartitions(served);
-                  sources.add(new Source(id, topic, asked.build()));
-                }
-              });
+          .forEach((id, partitions) -> {
+            List<Integer> served = partitions.stream().filter(one -> serves(id, one)).toList();
+            if (!served.isEmpty()) {
+              TopicImage topic = topic(id).image();
+              var asked = limits.toBuilder().setTopic(topic.name()).addAllPartitions(served);
+              sources.add(new Source(id, topic, asked.build()));
+            }
+          });
       if (sources.isEmpty() || records == 0) {
         return pause();
       }

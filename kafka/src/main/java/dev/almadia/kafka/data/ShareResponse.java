@@ -43,12 +43,11 @@ final class ShareResponse {
   ShareFetchResponseData toFetch(int leaseMs) {
     var response = new ShareFetchResponseData().setAcquisitionLockTimeoutMs(leaseMs);
     List<ShareFetchableTopicResponse> topics = new ArrayList<>();
-    rows.forEach(
-        (id, partitions) ->
-            topics.add(
-                new ShareFetchableTopicResponse()
-                    .setTopicId(id)
-                    .setPartitions(List.copyOf(partitions.values()))));
+    rows.forEach((id, partitions) ->
+        topics.add(
+            new ShareFetchableTopicResponse()
+                .setTopicId(id)
+                .setPartitions(List.copyOf(partitions.values()))));
     KeyedRows.fillById(
         response.responses(),
         topics,
@@ -66,13 +65,12 @@ final class ShareResponse {
   ShareAcknowledgeResponseData toAcknowledge(int leaseMs) {
     var response = new ShareAcknowledgeResponseData().setAcquisitionLockTimeoutMs(leaseMs);
     List<ShareAcknowledgeTopicResponse> topics = new ArrayList<>();
-    rows.forEach(
-        (id, partitions) ->
-            topics.add(
-                new ShareAcknowledgeTopicResponse()
-                    .setTopicId(id)
-                    .setPartitions(
-                        partitions.values().stream().map(ShareResponse::acknowledged).toList())));
+    rows.forEach((id, partitions) ->
+        topics.add(
+            new ShareAcknowledgeTopicResponse()
+                .setTopicId(id)
+                .setPartitions(
+                    partitions.values().stream().map(ShareResponse::acknowledged).toList())));
     KeyedRows.fillById(
         response.responses(),
         topics,

@@ -124,11 +124,10 @@ final class ShareSettlements {
             ? checkMissing(topic.name(), partition, lastMissing)
             : CompletableFuture.completedFuture(RENEW_IS_OFF);
     return checked
-        .thenCompose(
-            error ->
-                error.isFailure() || taken.isEmpty()
-                    ? CompletableFuture.completedFuture(error)
-                    : sendAllOrNone(topic.name(), settlements))
+        .thenCompose(error ->
+            error.isFailure() || taken.isEmpty()
+                ? CompletableFuture.completedFuture(error)
+                : sendAllOrNone(topic.name(), settlements))
         .exceptionally(thrown -> errorOf(Async.errorOf(thrown)))
         .thenApplyAsync(
             error -> {
@@ -148,14 +147,13 @@ final class ShareSettlements {
     }
     return queues
         .report(session.group(), topic, partition, context.call().in(Context.ROOT))
-        .thenApply(
-            queue -> {
-              if (offset < queue.getOldestOffset()) {
-                return ApiError.NONE;
-              }
-              boolean hasOpen = queue.getOldestOffset() < queue.getNextOffset();
-              return hasOpen && offset >= queue.getNextOffset() ? NEVER_DELIVERED : NOT_HELD;
-            });
+        .thenApply(queue -> {
+          if (offset < queue.getOldestOffset()) {
+            return ApiError.NONE;
+          }
+          boolean hasOpen = queue.getOldestOffset() < queue.getNextOffset();
+          return hasOpen && offset >= queue.getNextOffset() ? NEVER_DELIVERED : NOT_HELD;
+        });
   }
 
   /** Outlasts the connection, but not the caller's rights. */
@@ -164,13 +162,12 @@ final class ShareSettlements {
         SettleRequest.newBuilder().setGroup(session.group()).setTopic(topic).addAllSettlements(all);
     return queues
         .settleAllOrNone(request.build(), context.call().in(context.call().context().fork()))
-        .thenApply(
-            answer ->
-                answer.getResultsList().stream()
-                    .filter(SettleResult::hasFailure)
-                    .findFirst()
-                    .map(ShareSettlements::errorOf)
-                    .orElse(ApiError.NONE));
+        .thenApply(answer ->
+            answer.getResultsList().stream()
+                .filter(SettleResult::hasFailure)
+                .findFirst()
+                .map(ShareSettlements::errorOf)
+                .orElse(ApiError.NONE));
   }
 
   private boolean admit(List<AcknowledgementBatch> batches) {

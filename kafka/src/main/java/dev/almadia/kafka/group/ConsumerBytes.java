@@ -42,7 +42,7 @@ final class ConsumerBytes {
     try {
       var in = new ByteBufferAccessor(ByteBuffer.wrap(subscription));
       short version = in.readShort();
-      List<String> unused = readArray(in, ConsumerBytes::readString);
+      List<String> _ = readArray(in, ConsumerBytes::readString);
       int userDataBytes = Math.max(0, in.readInt());
       in.buffer().position(in.buffer().position() + userDataBytes);
       return version == 0 ? List.of() : readArray(in, this::readPartitions);
@@ -103,14 +103,13 @@ final class ConsumerBytes {
 
   static byte[] assignment(Map<String, List<Integer>> partitionsByTopic) {
     var assignment = new ConsumerProtocolAssignment();
-    partitionsByTopic.forEach(
-        (topic, partitions) ->
-            assignment
-                .assignedPartitions()
-                .add(
-                    new ConsumerProtocolAssignment.TopicPartition()
-                        .setTopic(topic)
-                        .setPartitions(partitions)));
+    partitionsByTopic.forEach((topic, partitions) ->
+        assignment
+            .assignedPartitions()
+            .add(
+                new ConsumerProtocolAssignment.TopicPartition()
+                    .setTopic(topic)
+                    .setPartitions(partitions)));
     return MessageUtil.toVersionPrefixedBytes(VERSION, assignment);
   }
 }

@@ -168,12 +168,11 @@ final class ConsumerHandlers {
       KafkaAssignment.Builder owned = heartbeat.getOwnedBuilder();
       request
           .topicPartitions()
-          .forEach(
-              topic ->
-                  owned
-                      .addTopicsBuilder()
-                      .setTopicId(cluster.topicIdOf(topic.topicId()))
-                      .addAllPartitions(topic.partitions()));
+          .forEach(topic ->
+              owned
+                  .addTopicsBuilder()
+                  .setTopicId(cluster.topicIdOf(topic.topicId()))
+                  .addAllPartitions(topic.partitions()));
     }
     return heartbeat.build();
   }
@@ -204,11 +203,10 @@ final class ConsumerHandlers {
           new ConsumerGroupHeartbeatResponseData.Assignment()
               .setTopicPartitions(
                   answer.getAssignment().getTopicsList().stream()
-                      .map(
-                          topic ->
-                              new ConsumerGroupHeartbeatResponseData.TopicPartitions()
-                                  .setTopicId(cluster.uuidOf(topic.getTopicId()))
-                                  .setPartitions(topic.getPartitionsList()))
+                      .map(topic ->
+                          new ConsumerGroupHeartbeatResponseData.TopicPartitions()
+                              .setTopicId(cluster.uuidOf(topic.getTopicId()))
+                              .setPartitions(topic.getPartitionsList()))
                       .toList()));
     }
     return response;

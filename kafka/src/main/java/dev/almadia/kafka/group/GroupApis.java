@@ -206,14 +206,13 @@ public final class GroupApis {
           .thenApply(response::setCoordinators);
     }
     return find(context, request.keyType(), request.key())
-        .thenApply(
-            found ->
-                response
-                    .setErrorCode(found.errorCode())
-                    .setErrorMessage(found.errorMessage())
-                    .setNodeId(found.nodeId())
-                    .setHost(found.host())
-                    .setPort(found.port()));
+        .thenApply(found ->
+            response
+                .setErrorCode(found.errorCode())
+                .setErrorMessage(found.errorMessage())
+                .setNodeId(found.nodeId())
+                .setHost(found.host())
+                .setPort(found.port()));
   }
 
   private CompletableFuture<Coordinator> find(RequestContext context, byte keyType, String key) {
@@ -245,18 +244,15 @@ public final class GroupApis {
     }
     return calls
         .findCoordinator(isTransaction ? key : GroupNames.storedName(key))
-        .thenApply(
-            brokerId -> {
-              Node node = cluster.node(brokerId);
-              return node == null
-                  ? none(key, Errors.COORDINATOR_NOT_AVAILABLE)
-                      .setErrorMessage(
-                          "Broker " + brokerId + " is unreachable or lacks this listener")
-                  : at(key, node);
-            })
-        .exceptionally(
-            thrown ->
-                none(key, KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_NOT_AVAILABLE)));
+        .thenApply(brokerId -> {
+          Node node = cluster.node(brokerId);
+          return node == null
+              ? none(key, Errors.COORDINATOR_NOT_AVAILABLE)
+                  .setErrorMessage("Broker " + brokerId + " is unreachable or lacks this listener")
+              : at(key, node);
+        })
+        .exceptionally(thrown ->
+            none(key, KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_NOT_AVAILABLE)));
   }
 
   private static Coordinator at(String key, Node node) {
@@ -341,11 +337,10 @@ public final class GroupApis {
     return shares.exists(group)
         ? deleteShares(context, group)
         : deleteConsumers(context, group)
-            .thenCompose(
-                result ->
-                    result.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()
-                        ? deleteIfNewShares(context, result)
-                        : CompletableFuture.completedFuture(result));
+            .thenCompose(result ->
+                result.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()
+                    ? deleteIfNewShares(context, result)
+                    : CompletableFuture.completedFuture(result));
   }
 
   /** This broker may not have heard of a share group of that name yet. */
@@ -374,12 +369,11 @@ public final class GroupApis {
   private CompletableFuture<DeletableGroupResult> deleteConsumers(
       RequestContext context, String group) {
     return gate.delete(context, group)
-        .thenApply(
-            response -> {
-              if (response.getError() == 0) {
-                context.auditChange("groups/" + GroupNames.storedName(group));
-              }
-              return resultOf(group, (short) response.getError());
-            });
+        .thenApply(response -> {
+          if (response.getError() == 0) {
+            context.auditChange("groups/" + GroupNames.storedName(group));
+          }
+          return resultOf(group, (short) response.getError());
+        });
   }
 }

@@ -141,11 +141,10 @@ public final class GroupGate {
     }
     return calls
         .describe(GroupNames.storedName(group))
-        .thenApply(
-            found ->
-                found
-                    .map(record -> new Found(Errors.NONE, record))
-                    .orElseGet(() -> new Found(Errors.GROUP_ID_NOT_FOUND)))
+        .thenApply(found ->
+            found
+                .map(record -> new Found(Errors.NONE, record))
+                .orElseGet(() -> new Found(Errors.GROUP_ID_NOT_FOUND)))
         .thenCompose(found -> cluster.awaitIds(topicIdsOf(found.group())).thenApply(known -> found))
         .exceptionally(
             thrown -> new Found(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)));

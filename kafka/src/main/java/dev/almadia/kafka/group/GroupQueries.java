@@ -71,12 +71,10 @@ final class GroupQueries {
                     .toList(),
             context.executor())
         .thenApply(new ListGroupsResponseData()::setGroups)
-        .exceptionally(
-            thrown ->
-                new ListGroupsResponseData()
-                    .setErrorCode(
-                        KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_NOT_AVAILABLE)
-                            .code()));
+        .exceptionally(thrown ->
+            new ListGroupsResponseData()
+                .setErrorCode(
+                    KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_NOT_AVAILABLE).code()));
   }
 
   private static Predicate<String> filter(List<String> wanted) {

@@ -59,11 +59,10 @@ final class OffsetReads {
           request.topics() == null
               ? null
               : request.topics().stream()
-                  .map(
-                      topic ->
-                          new OffsetFetchRequestTopics()
-                              .setName(topic.name())
-                              .setPartitionIndexes(topic.partitionIndexes()))
+                  .map(topic ->
+                      new OffsetFetchRequestTopics()
+                          .setName(topic.name())
+                          .setPartitionIndexes(topic.partitionIndexes()))
                   .toList();
       return fetch(
               context,
@@ -165,9 +164,8 @@ final class OffsetReads {
       return Errors.NONE;
     }
     return group.getMembersList().stream()
-        .filter(
-            member ->
-                member.getJoin().getKafka().getIdentity().getMemberId().equals(wanted.memberId()))
+        .filter(member ->
+            member.getJoin().getKafka().getIdentity().getMemberId().equals(wanted.memberId()))
         .findAny()
         .map(member -> checkEpoch(member, wanted.memberEpoch()))
         .orElse(Errors.UNKNOWN_MEMBER_ID);
@@ -209,17 +207,16 @@ final class OffsetReads {
 
     List<OffsetFetchResponseTopics> all() {
       List<OffsetFetchResponseTopics> topics = new ArrayList<>();
-      byTopic.forEach(
-          (name, offsets) -> {
-            if (context.shows(PERMISSION_TOPIC_DESCRIBE, name)) {
-              topics.add(
-                  new OffsetFetchResponseTopics()
-                      .setName(name)
-                      .setTopicId(
-                          cluster.uuidOf(offsets.firstEntry().getValue().getSource().getTopicId()))
-                      .setPartitions(offsets.values().stream().map(OffsetReads::present).toList()));
-            }
-          });
+      byTopic.forEach((name, offsets) -> {
+        if (context.shows(PERMISSION_TOPIC_DESCRIBE, name)) {
+          topics.add(
+              new OffsetFetchResponseTopics()
+                  .setName(name)
+                  .setTopicId(
+                      cluster.uuidOf(offsets.firstEntry().getValue().getSource().getTopicId()))
+                  .setPartitions(offsets.values().stream().map(OffsetReads::present).toList()));
+        }
+      });
       return topics;
     }
 

@@ -131,12 +131,11 @@ final class OffsetWrites {
             commit.setCommit(batch.offsets).build(),
             CallRights.KEY.get(context.call().context()),
             (merged, rights) -> gate.sendAllowed(context, merged, rights))
-        .thenApply(
-            error -> {
-              short code = known(error, context.version() < COMMIT_REPORTS_NOT_FOUND).code();
-              batch.results.forEach(result -> result.accept(code));
-              return response;
-            });
+        .thenApply(error -> {
+          short code = known(error, context.version() < COMMIT_REPORTS_NOT_FOUND).code();
+          batch.results.forEach(result -> result.accept(code));
+          return response;
+        });
   }
 
   private static Errors known(Errors error, boolean isOldVersion) {
@@ -195,20 +194,19 @@ final class OffsetWrites {
         .setEpoch(request.producerEpoch())
         .setAdds(context.version() >= HOLD_ADDS_GROUP);
     return gate.sendAllowed(context, hold.build())
-        .thenApply(
-            answer -> {
-              Errors error =
-                  known(
-                      Errors.forCode((short) answer.getError()),
-                      context.version() < HOLD_HAS_TOPIC_IDS);
-              short code =
-                  (error == Errors.TRANSACTION_ABORTABLE && context.version() < HOLD_KNOWS_ABORTABLE
-                          ? Errors.INVALID_TXN_STATE
-                          : error)
-                      .code();
-              batch.results.forEach(result -> result.accept(code));
-              return response;
-            });
+        .thenApply(answer -> {
+          Errors error =
+              known(
+                  Errors.forCode((short) answer.getError()),
+                  context.version() < HOLD_HAS_TOPIC_IDS);
+          short code =
+              (error == Errors.TRANSACTION_ABORTABLE && context.version() < HOLD_KNOWS_ABORTABLE
+                      ? Errors.INVALID_TXN_STATE
+                      : error)
+                  .code();
+          batch.results.forEach(result -> result.accept(code));
+          return response;
+        });
   }
 
   private CommitQueue queueOf(RequestContext context) {
@@ -248,15 +246,14 @@ final class OffsetWrites {
                 .setGroup(request.groupId())
                 .setDeleteOffsets(batch.offsets)
                 .build())
-        .thenApply(
-            answer -> {
-              if (answer.getError() != 0) {
-                return new OffsetDeleteResponseData().setErrorCode((short) answer.getError());
-              }
-              context.auditChange("groups/" + request.groupId());
-              batch.complete(answer);
-              return response;
-            });
+        .thenApply(answer -> {
+          if (answer.getError() != 0) {
+            return new OffsetDeleteResponseData().setErrorCode((short) answer.getError());
+          }
+          context.auditChange("groups/" + request.groupId());
+          batch.complete(answer);
+          return response;
+        });
   }
 
   /** Adds a topic's partitions to the batch, and returns the places for their results. */

@@ -162,21 +162,20 @@ final class ShareGroups {
     }
     return enter(context, PERMISSION_GROUP_USE, request.groupId())
         .thenCompose(entered -> serve(context, request))
-        .exceptionally(
-            thrown -> {
-              ApiError error = errorOf(thrown);
-              Errors code =
-                  switch (error.error()) {
-                    // The group was deleted during the subscription. The next heartbeat creates it
-                    // again.
-                    case GROUP_ID_NOT_FOUND -> Errors.COORDINATOR_NOT_AVAILABLE;
-                    case INVALID_GROUP_ID -> Errors.INVALID_REQUEST;
-                    default -> error.error();
-                  };
-              return new ShareGroupHeartbeatResponseData()
-                  .setErrorCode(code.code())
-                  .setErrorMessage(error.message());
-            });
+        .exceptionally(thrown -> {
+          ApiError error = errorOf(thrown);
+          Errors code =
+              switch (error.error()) {
+                // The group was deleted during the subscription. The next heartbeat creates it
+                // again.
+                case GROUP_ID_NOT_FOUND -> Errors.COORDINATOR_NOT_AVAILABLE;
+                case INVALID_GROUP_ID -> Errors.INVALID_REQUEST;
+                default -> error.error();
+              };
+          return new ShareGroupHeartbeatResponseData()
+              .setErrorCode(code.code())
+              .setErrorMessage(error.message());
+        });
   }
 
   private CompletableFuture<ShareGroupHeartbeatResponseData> serve(
@@ -328,12 +327,10 @@ final class ShareGroups {
             name ->
                 enter(context, PERMISSION_GROUP_DESCRIBE, name)
                     .thenApply(entered -> described(context, name, room))
-                    .thenApply(
-                        group ->
-                            request.includeAuthorizedOperations()
-                                ? group.setAuthorizedOperations(
-                                    GroupQueries.operations(context, name))
-                                : group)
+                    .thenApply(group ->
+                        request.includeAuthorizedOperations()
+                            ? group.setAuthorizedOperations(GroupQueries.operations(context, name))
+                            : group)
                     .exceptionally(thrown -> refusal(name, errorOf(thrown))))
         .thenApply(new ShareGroupDescribeResponseData()::setGroups);
   }
@@ -406,16 +403,15 @@ final class ShareGroups {
   CompletableFuture<ApiError> delete(RequestContext context, String group) {
     return enterEmpty(context, group)
         .thenCompose(entered -> coordinators.describe(group))
-        .thenCompose(
-            namesake -> {
-              if (namesake.isPresent()) {
-                throw Errors.INVALID_GROUP_ID.exception(
-                    "Two groups have this name. Use 'almadia groups delete' or 'almadia queues delete'.");
-              }
-              return context.invoke(
-                  QueueServiceGrpc.getDeleteQueueGroupMethod(),
-                  DeleteQueueGroupRequest.newBuilder().setGroup(group).build());
-            })
+        .thenCompose(namesake -> {
+          if (namesake.isPresent()) {
+            throw Errors.INVALID_GROUP_ID.exception(
+                "Two groups have this name. Use 'almadia groups delete' or 'almadia queues delete'.");
+          }
+          return context.invoke(
+              QueueServiceGrpc.getDeleteQueueGroupMethod(),
+              DeleteQueueGroupRequest.newBuilder().setGroup(group).build());
+        })
         .handle((deleted, thrown) -> thrown == null ? ApiError.NONE : errorOf(thrown));
   }
 }

@@ -76,27 +76,24 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
     var row = new DescribeShareGroupOffsetsResponseGroup().setGroupId(name);
     return groups
         .enter(context, PERMISSION_GROUP_DESCRIBE, name)
-        .thenCompose(
-            entered ->
-                groups.exists(name)
-                    ? context.invoke(
-                        QueueServiceGrpc.getGetQueueGroupMethod(),
-                        GetQueueGroupRequest.newBuilder().setGroup(name).build())
-                    : CompletableFuture.completedFuture(GetQueueGroupResponse.getDefaultInstance()))
-        .thenApply(
-            answer -> {
-              List<QueueInfo> queues = answer.getGroup().getQueuesList();
-              var topics =
-                  asked.topics() == null
-                      ? queues.stream().map(ShareOffsets::whole)
-                      : asked.topics().stream();
-              return row.setTopics(topics.map(topic -> described(context, topic, queues)).toList());
-            })
-        .exceptionally(
-            thrown -> {
-              ApiError error = ShareGroups.errorOf(thrown);
-              return row.setErrorCode(error.error().code()).setErrorMessage(error.message());
-            });
+        .thenCompose(entered ->
+            groups.exists(name)
+                ? context.invoke(
+                    QueueServiceGrpc.getGetQueueGroupMethod(),
+                    GetQueueGroupRequest.newBuilder().setGroup(name).build())
+                : CompletableFuture.completedFuture(GetQueueGroupResponse.getDefaultInstance()))
+        .thenApply(answer -> {
+          List<QueueInfo> queues = answer.getGroup().getQueuesList();
+          var topics =
+              asked.topics() == null
+                  ? queues.stream().map(ShareOffsets::whole)
+                  : asked.topics().stream();
+          return row.setTopics(topics.map(topic -> described(context, topic, queues)).toList());
+        })
+        .exceptionally(thrown -> {
+          ApiError error = ShareGroups.errorOf(thrown);
+          return row.setErrorCode(error.error().code()).setErrorMessage(error.message());
+        });
   }
 
   private static DescribeShareGroupOffsetsRequestTopic whole(QueueInfo queue) {
@@ -137,34 +134,31 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
     var response = new AlterShareGroupOffsetsResponseData();
     return groups
         .enterEmpty(context, request.groupId())
-        .thenCompose(
-            entered ->
-                AdminRequests.eachPart(
-                    context,
-                    request.topics(),
-                    topic ->
-                        reset(context, request.groupId(), topic)
-                            .thenApply(
-                                done ->
-                                    altered(
-                                        context,
-                                        topic,
-                                        done,
-                                        new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION))),
-                    (topic, error) -> altered(context, topic, Set.of(), error)))
-        .handle(
-            (topics, thrown) -> {
-              if (thrown != null) {
-                ApiError error = ShareGroups.errorOf(thrown);
-                return response.setErrorCode(error.error().code()).setErrorMessage(error.message());
-              }
-              KeyedRows.fillByName(
-                  response.responses(),
-                  topics,
-                  AlterShareGroupOffsetsResponseTopic::topicName,
-                  AlterShareGroupOffsetsResponseTopic::setTopicName);
-              return response;
-            });
+        .thenCompose(entered ->
+            AdminRequests.eachPart(
+                context,
+                request.topics(),
+                topic ->
+                    reset(context, request.groupId(), topic)
+                        .thenApply(done ->
+                            altered(
+                                context,
+                                topic,
+                                done,
+                                new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION))),
+                (topic, error) -> altered(context, topic, Set.of(), error)))
+        .handle((topics, thrown) -> {
+          if (thrown != null) {
+            ApiError error = ShareGroups.errorOf(thrown);
+            return response.setErrorCode(error.error().code()).setErrorMessage(error.message());
+          }
+          KeyedRows.fillByName(
+              response.responses(),
+              topics,
+              AlterShareGroupOffsetsResponseTopic::topicName,
+              AlterShareGroupOffsetsResponseTopic::setTopicName);
+          return response;
+        });
   }
 
   /** The existing partitions of a topic change together, or none does. Returns their numbers. */
@@ -184,15 +178,14 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
       return CompletableFuture.completedFuture(Set.of());
     }
     return addIfMissing(context, group, name)
-        .thenCompose(
-            added ->
-                reset.getOffsetsMap().containsValue(UNSET)
-                    ? moved(
-                        context,
-                        reset.build(),
-                        ShareConfigs.start(groups.configOf(group)),
-                        (offset, start) -> offset == UNSET ? start : offset)
-                    : CompletableFuture.completedFuture(reset.build()))
+        .thenCompose(added ->
+            reset.getOffsetsMap().containsValue(UNSET)
+                ? moved(
+                    context,
+                    reset.build(),
+                    ShareConfigs.start(groups.configOf(group)),
+                    (offset, start) -> offset == UNSET ? start : offset)
+                : CompletableFuture.completedFuture(reset.build()))
         .thenCompose(request -> resetWithinLog(context, request))
         .thenApply(done -> done.getOffsetsMap().keySet());
   }
@@ -207,12 +200,11 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
     Position earliest = Position.newBuilder().setEarliest(Earliest.getDefaultInstance()).build();
     return context
         .invoke(method, asked)
-        .exceptionallyCompose(
-            thrown ->
-                KafkaErrors.of(thrown).is(Errors.OFFSET_OUT_OF_RANGE)
-                    ? moved(context, asked, earliest, Math::max)
-                        .thenCompose(raised -> context.invoke(method, raised))
-                    : CompletableFuture.failedFuture(thrown));
+        .exceptionallyCompose(thrown ->
+            KafkaErrors.of(thrown).is(Errors.OFFSET_OUT_OF_RANGE)
+                ? moved(context, asked, earliest, Math::max)
+                    .thenCompose(raised -> context.invoke(method, raised))
+                : CompletableFuture.failedFuture(thrown));
   }
 
   /** Looks a position up, and lets the choice combine each offset of the request with it. */
@@ -224,19 +216,16 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
     var lookUp = asked.toBuilder().clearOffsets().setPosition(position).setValidateOnly(true);
     return context
         .invoke(QueueServiceGrpc.getResetQueueMethod(), lookUp.build())
-        .thenApply(
-            found -> {
-              var request = asked.toBuilder();
-              asked
-                  .getOffsetsMap()
-                  .forEach(
-                      (partition, offset) ->
-                          request.putOffsets(
-                              partition,
-                              choice.applyAsLong(
-                                  offset, found.getOffsetsOrDefault(partition, offset))));
-              return request.build();
-            });
+        .thenApply(found -> {
+          var request = asked.toBuilder();
+          asked
+              .getOffsetsMap()
+              .forEach((partition, offset) ->
+                  request.putOffsets(
+                      partition,
+                      choice.applyAsLong(offset, found.getOffsetsOrDefault(partition, offset))));
+          return request.build();
+        });
   }
 
   private CompletableFuture<?> addIfMissing(RequestContext context, String group, String topic) {
@@ -280,21 +269,19 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
     return groups
         .enterEmpty(context, request.groupId())
         .thenRun(() -> groups.requireExists(request.groupId()))
-        .thenCompose(
-            entered ->
-                AdminRequests.eachPart(
-                    context,
-                    topics,
-                    topic ->
-                        remove(context, request.groupId(), topic)
-                            .thenApply(done -> deleted(context, topic, ApiError.NONE)),
-                    (topic, error) -> deleted(context, topic, error)))
+        .thenCompose(entered ->
+            AdminRequests.eachPart(
+                context,
+                topics,
+                topic ->
+                    remove(context, request.groupId(), topic)
+                        .thenApply(done -> deleted(context, topic, ApiError.NONE)),
+                (topic, error) -> deleted(context, topic, error)))
         .thenApply(response::setResponses)
-        .exceptionally(
-            thrown -> {
-              ApiError error = ShareGroups.errorOf(thrown);
-              return response.setErrorCode(error.error().code()).setErrorMessage(error.message());
-            });
+        .exceptionally(thrown -> {
+          ApiError error = ShareGroups.errorOf(thrown);
+          return response.setErrorCode(error.error().code()).setErrorMessage(error.message());
+        });
   }
 
   private CompletableFuture<?> remove(RequestContext context, String group, String topic) {

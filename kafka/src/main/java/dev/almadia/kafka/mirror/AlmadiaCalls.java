@@ -59,13 +59,12 @@ final class AlmadiaCalls {
     return SourceCalls.guarded(
         calls
             .metadata(List.of())
-            .thenCompose(
-                metadata ->
-                    CLUSTER_ID.matcher(metadata.clusterId()).matches()
-                        ? calls
-                            .callAny(new ApiVersionsRequest.Builder(), ApiVersionsResponse.class)
-                            .thenApply(versions -> levelOf(versions.data()))
-                        : CompletableFuture.completedFuture(NO_LEVEL))
+            .thenCompose(metadata ->
+                CLUSTER_ID.matcher(metadata.clusterId()).matches()
+                    ? calls
+                        .callAny(new ApiVersionsRequest.Builder(), ApiVersionsResponse.class)
+                        .thenApply(versions -> levelOf(versions.data()))
+                    : CompletableFuture.completedFuture(NO_LEVEL))
             .thenApply(found -> knownLevel = found));
   }
 
@@ -85,13 +84,12 @@ final class AlmadiaCalls {
     return SourceCalls.guarded(
         calls
             .callAny(carrier, DescribeClusterResponse.class)
-            .thenApply(
-                response -> {
-                  requireAnswer(response.data().errorCode());
-                  return CarriedCalls.answerOf(method, response.data())
-                      .orElseThrow(
-                          () -> SourceClient.refused("the source is not Almadia 0.5.0 or later"));
-                }));
+            .thenApply(response -> {
+              requireAnswer(response.data().errorCode());
+              return CarriedCalls.answerOf(method, response.data())
+                  .orElseThrow(
+                      () -> SourceClient.refused("the source is not Almadia 0.5.0 or later"));
+            }));
   }
 
   private static void requireAnswer(short errorCode) {

@@ -70,34 +70,32 @@ final class GroupListing {
             address,
             new ListGroupsRequest.Builder(new ListGroupsRequestData()),
             ListGroupsResponse.class)
-        .thenApply(
-            response -> {
-              if (response.data().errorCode() != 0) {
-                throw MirrorErrors.ofSource(
-                    MirrorCode.GROUPS_NOT_COPIED.note(
-                        "the source does not list its groups: "
-                            + Errors.forCode(response.data().errorCode()).name()));
-              }
-              return response.data().groups();
-            });
+        .thenApply(response -> {
+          if (response.data().errorCode() != 0) {
+            throw MirrorErrors.ofSource(
+                MirrorCode.GROUPS_NOT_COPIED.note(
+                    "the source does not list its groups: "
+                        + Errors.forCode(response.data().errorCode()).name()));
+          }
+          return response.data().groups();
+        });
   }
 
   CompletableFuture<SourceGroups> run() {
     return calls
         .metadata(List.of(OFFSETS_TOPIC))
-        .thenCompose(
-            metadata -> {
-              if (metadata.topics().stream()
-                  .flatMap(topic -> topic.partitions().stream())
-                  .anyMatch(partition -> partition.leaderId() < 0)) {
-                problem.set("some groups have no coordinator on the source");
-              }
-              return Async.all(
-                  metadata.brokers().stream()
-                      .map(SourceCalls::addressOf)
-                      .map(this::readBroker)
-                      .toList());
-            })
+        .thenCompose(metadata -> {
+          if (metadata.topics().stream()
+              .flatMap(topic -> topic.partitions().stream())
+              .anyMatch(partition -> partition.leaderId() < 0)) {
+            problem.set("some groups have no coordinator on the source");
+          }
+          return Async.all(
+              metadata.brokers().stream()
+                  .map(SourceCalls::addressOf)
+                  .map(this::readBroker)
+                  .toList());
+        })
         .thenApply(all -> result());
   }
 
@@ -108,13 +106,12 @@ final class GroupListing {
         .callAny(
             new FindCoordinatorRequest.Builder(new FindCoordinatorRequestData().setKey(id)),
             FindCoordinatorResponse.class)
-        .thenCompose(
-            response -> {
-              var found = response.coordinators().get(0);
-              return isAnswer(name, found.errorCode())
-                  ? readGroup(HostAndPort.fromParts(found.host(), found.port()).toString(), id)
-                  : CompletableFuture.<Void>completedFuture(null);
-            })
+        .thenCompose(response -> {
+          var found = response.coordinators().get(0);
+          return isAnswer(name, found.errorCode())
+              ? readGroup(HostAndPort.fromParts(found.host(), found.port()).toString(), id)
+              : CompletableFuture.<Void>completedFuture(null);
+        })
         .thenApply(done -> result());
   }
 
@@ -125,40 +122,36 @@ final class GroupListing {
   private CompletableFuture<Void> readBroker(String address) {
     return SourceCalls.guarded(
             list(calls, address)
-                .thenCompose(
-                    listed -> {
-                      CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
-                      for (List<ListedGroup> some :
-                          Lists.partition(
-                              listed.stream().filter(group -> !isShareGroup(group)).toList(),
-                              GROUPS_AT_ONCE)) {
-                        last =
-                            last.thenCompose(
-                                done ->
-                                    CompletableFuture.allOf(
-                                        some.stream()
-                                            .map(group -> readListed(address, group))
-                                            .toArray(CompletableFuture<?>[]::new)));
-                      }
-                      return last;
-                    }))
-        .exceptionally(
-            thrown -> {
-              problem.set(Async.errorOf(thrown).message());
-              return null;
-            });
+                .thenCompose(listed -> {
+                  CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+                  for (List<ListedGroup> some :
+                      Lists.partition(
+                          listed.stream().filter(group -> !isShareGroup(group)).toList(),
+                          GROUPS_AT_ONCE)) {
+                    last =
+                        last.thenCompose(done ->
+                            CompletableFuture.allOf(
+                                some.stream()
+                                    .map(group -> readListed(address, group))
+                                    .toArray(CompletableFuture<?>[]::new)));
+                  }
+                  return last;
+                }))
+        .exceptionally(thrown -> {
+          problem.set(Async.errorOf(thrown).message());
+          return null;
+        });
   }
 
   /** The state is read first, so the offsets of a group that has stopped are its last ones. */
   private CompletableFuture<Void> readListed(String address, ListedGroup group) {
     return stateOf(address, group)
-        .thenCompose(
-            state -> {
-              if (!state.equals("Empty") && !state.equals("Dead")) {
-                running.add(GroupNames.storedName(group.groupId()));
-              }
-              return readGroup(address, group.groupId());
-            });
+        .thenCompose(state -> {
+          if (!state.equals("Empty") && !state.equals("Dead")) {
+            running.add(GroupNames.storedName(group.groupId()));
+          }
+          return readGroup(address, group.groupId());
+        });
   }
 
   /** Lists have no states before Kafka 2.6. */
@@ -187,38 +180,37 @@ final class GroupListing {
             address,
             OffsetFetchRequest.Builder.forTopicNames(data, false),
             OffsetFetchResponse.class)
-        .thenAccept(
-            response -> {
-              var answer = response.group(group);
-              List<OffsetToCommit> found = new ArrayList<>();
-              String name = GroupNames.storedName(group);
-              boolean isWhole = isAnswer(name, answer.errorCode());
-              for (var topic :
-                  answer.topics().stream().filter(one -> isWanted.test(one.name())).toList()) {
-                for (var partition : topic.partitions()) {
-                  isWhole &= isAnswer(name, partition.errorCode());
-                  found.add(
-                      OffsetToCommit.newBuilder()
-                          .setSource(
-                              GroupSource.newBuilder()
-                                  .setTopic(topic.name())
-                                  .setPartition(partition.partitionIndex()))
-                          .setOffset(partition.committedOffset())
-                          .setNote(Objects.requireNonNullElse(partition.metadata(), ""))
-                          .build());
-                }
-              }
-              if (count.addAndGet(found.size()) > OFFSETS_MAX) {
-                throw MirrorErrors.ofSource(
-                    MirrorCode.GROUPS_NOT_COPIED.note(
-                        "the source's groups have more than "
-                            + OFFSETS_MAX
-                            + " offsets in the mirror's topics"));
-              }
-              if (isWhole) {
-                offsets.put(name, found);
-              }
-            });
+        .thenAccept(response -> {
+          var answer = response.group(group);
+          List<OffsetToCommit> found = new ArrayList<>();
+          String name = GroupNames.storedName(group);
+          boolean isWhole = isAnswer(name, answer.errorCode());
+          for (var topic :
+              answer.topics().stream().filter(one -> isWanted.test(one.name())).toList()) {
+            for (var partition : topic.partitions()) {
+              isWhole &= isAnswer(name, partition.errorCode());
+              found.add(
+                  OffsetToCommit.newBuilder()
+                      .setSource(
+                          GroupSource.newBuilder()
+                              .setTopic(topic.name())
+                              .setPartition(partition.partitionIndex()))
+                      .setOffset(partition.committedOffset())
+                      .setNote(Objects.requireNonNullElse(partition.metadata(), ""))
+                      .build());
+            }
+          }
+          if (count.addAndGet(found.size()) > OFFSETS_MAX) {
+            throw MirrorErrors.ofSource(
+                MirrorCode.GROUPS_NOT_COPIED.note(
+                    "the source's groups have more than "
+                        + OFFSETS_MAX
+                        + " offsets in the mirror's topics"));
+          }
+          if (isWhole) {
+            offsets.put(name, found);
+          }
+        });
   }
 
   /** Whether a code allows to use the answer. It notes any other. */

@@ -76,24 +76,22 @@ public final class KafkaSource implements MirrorSource {
     return SourceCalls.guarded(
         calls
             .metadata(names)
-            .thenApply(
-                metadata -> {
-                  Map<Integer, String> addresses = new HashMap<>();
-                  metadata
-                      .brokers()
-                      .forEach(
-                          broker -> addresses.put(broker.nodeId(), SourceCalls.addressOf(broker)));
-                  SortedMap<String, SourceTopic> topics = new TreeMap<>();
-                  for (var topic : metadata.topics()) {
-                    Errors error = Errors.forCode(topic.errorCode());
-                    if (!topic.isInternal()
-                        && error != Errors.UNKNOWN_TOPIC_OR_PARTITION
-                        && error != Errors.TOPIC_AUTHORIZATION_FAILED) {
-                      topics.put(topic.name(), topicOf(topic, addresses));
-                    }
-                  }
-                  return new Description(metadata.clusterId(), topics);
-                }));
+            .thenApply(metadata -> {
+              Map<Integer, String> addresses = new HashMap<>();
+              metadata
+                  .brokers()
+                  .forEach(broker -> addresses.put(broker.nodeId(), SourceCalls.addressOf(broker)));
+              SortedMap<String, SourceTopic> topics = new TreeMap<>();
+              for (var topic : metadata.topics()) {
+                Errors error = Errors.forCode(topic.errorCode());
+                if (!topic.isInternal()
+                    && error != Errors.UNKNOWN_TOPIC_OR_PARTITION
+                    && error != Errors.TOPIC_AUTHORIZATION_FAILED) {
+                  topics.put(topic.name(), topicOf(topic, addresses));
+                }
+              }
+              return new Description(metadata.clusterId(), topics);
+            }));
   }
 
   private static SourceTopic topicOf(
@@ -133,34 +131,27 @@ public final class KafkaSource implements MirrorSource {
         CompletableFuture.completedFuture(new HashMap<>());
     for (List<String> some : Lists.partition(topics, CONFIGS_AT_ONCE)) {
       var data = new DescribeConfigsRequestData();
-      some.forEach(
-          name ->
-              data.resources()
-                  .add(
-                      new DescribeConfigsResource()
-                          .setResourceType(ConfigResource.Type.TOPIC.id())
-                          .setResourceName(name)
-                          .setConfigurationKeys(null)));
+      some.forEach(name ->
+          data.resources()
+              .add(
+                  new DescribeConfigsResource()
+                      .setResourceType(ConfigResource.Type.TOPIC.id())
+                      .setResourceName(name)
+                      .setConfigurationKeys(null)));
       last =
-          last.thenCompose(
-              all ->
-                  calls
-                      .callAny(
-                          new DescribeConfigsRequest.Builder(data), DescribeConfigsResponse.class)
-                      .thenApply(
-                          response -> {
-                            response.data().results().stream()
-                                .filter(result -> result.errorCode() == 0)
-                                .forEach(
-                                    result ->
-                                        all.put(
-                                            result.resourceName(),
-                                            CopiedConfigs.of(
-                                                result.configs(),
-                                                config.limits().maxBatchBytes(),
-                                                level)));
-                            return all;
-                          }));
+          last.thenCompose(all ->
+              calls
+                  .callAny(new DescribeConfigsRequest.Builder(data), DescribeConfigsResponse.class)
+                  .thenApply(response -> {
+                    response.data().results().stream()
+                        .filter(result -> result.errorCode() == 0)
+                        .forEach(result ->
+                            all.put(
+                                result.resourceName(),
+                                CopiedConfigs.of(
+                                    result.configs(), config.limits().maxBatchBytes(), level)));
+                    return all;
+                  }));
     }
     return SourceCalls.guarded(last);
   }

@@ -91,14 +91,13 @@ public final class KafkaTarget implements AutoCloseable {
 
   /** The end of each partition; empty if there is no such topic. */
   public List<Long> ends(String topic) throws IOException {
-    return call(
-        () -> {
-          List<TopicPartition> all =
-              IntStream.range(0, consumer.partitionsFor(topic, WAIT).size())
-                  .mapToObj(number -> new TopicPartition(topic, number))
-                  .toList();
-          return all.stream().map(consumer.endOffsets(all, WAIT)::get).toList();
-        });
+    return call(() -> {
+      List<TopicPartition> all =
+          IntStream.range(0, consumer.partitionsFor(topic, WAIT).size())
+              .mapToObj(number -> new TopicPartition(topic, number))
+              .toList();
+      return all.stream().map(consumer.endOffsets(all, WAIT)::get).toList();
+    });
   }
 
   /** Whether an offset has this record. A topic with LogAppendTime has given it another time. */
@@ -106,21 +105,19 @@ public final class KafkaTarget implements AutoCloseable {
     ProducerRecord<byte[], byte[]> wanted = convert(topic, partition, record);
     TopicPartition place = new TopicPartition(topic, partition);
     List<ConsumerRecord<byte[], byte[]>> found =
-        call(
-            () -> {
-              consumer.assign(List.of(place));
-              consumer.seek(place, offset);
-              return consumer.poll(WAIT).records(place);
-            });
+        call(() -> {
+          consumer.assign(List.of(place));
+          consumer.seek(place, offset);
+          return consumer.poll(WAIT).records(place);
+        });
     return found.stream()
-        .anyMatch(
-            one ->
-                one.offset() == offset
-                    && Arrays.equals(one.key(), wanted.key())
-                    && Arrays.equals(one.value(), wanted.value())
-                    && Arrays.equals(one.headers().toArray(), wanted.headers().toArray())
-                    && (one.timestamp() == wanted.timestamp()
-                        || one.timestampType() == TimestampType.LOG_APPEND_TIME));
+        .anyMatch(one ->
+            one.offset() == offset
+                && Arrays.equals(one.key(), wanted.key())
+                && Arrays.equals(one.value(), wanted.value())
+                && Arrays.equals(one.headers().toArray(), wanted.headers().toArray())
+                && (one.timestamp() == wanted.timestamp()
+                    || one.timestampType() == TimestampType.LOG_APPEND_TIME));
   }
 
   /**
@@ -133,7 +130,7 @@ public final class KafkaTarget implements AutoCloseable {
     try {
       for (int i = 0; i < records.size(); i++) {
         long wanted = firstOffset + i;
-        var unused =
+        var _ =
             producer.send(
                 convert(topic, partition, records.get(i)),
                 (stored, thrown) -> {
@@ -175,20 +172,18 @@ public final class KafkaTarget implements AutoCloseable {
     Map<TopicPartition, Long> found =
         isShared
             ? Maps.transformValues(
-                call(
-                    () ->
-                        admin
-                            .listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
-                            .partitionsToOffsetInfo(group)
-                            .get()),
+                call(() ->
+                    admin
+                        .listShareGroupOffsets(Map.of(group, new ListShareGroupOffsetsSpec()))
+                        .partitionsToOffsetInfo(group)
+                        .get()),
                 one -> one == null ? -1 : one.startOffset())
             : Maps.transformValues(
-                call(
-                    () ->
-                        admin
-                            .listConsumerGroupOffsets(GroupNames.groupIdOf(group))
-                            .partitionsToOffsetAndMetadata()
-                            .get()),
+                call(() ->
+                    admin
+                        .listConsumerGroupOffsets(GroupNames.groupIdOf(group))
+                        .partitionsToOffsetAndMetadata()
+                        .get()),
                 one -> one == null ? -1 : one.offset());
     return like.stream().map(one -> found.getOrDefault(placeOf(one), -1L)).toList();
   }

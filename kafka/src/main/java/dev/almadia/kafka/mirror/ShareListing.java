@@ -39,22 +39,19 @@ record ShareListing(SourceCalls calls) {
   CompletableFuture<List<String>> names() {
     return calls
         .metadata(List.of())
-        .thenCompose(
-            metadata ->
-                Async.all(
-                    metadata.brokers().stream()
-                        .map(
-                            broker ->
-                                SourceCalls.guarded(
-                                    GroupListing.list(calls, SourceCalls.addressOf(broker))))
-                        .toList()))
-        .thenApply(
-            all ->
-                all.stream()
-                    .flatMap(List::stream)
-                    .filter(GroupListing::isShareGroup)
-                    .map(ListedGroup::groupId)
-                    .toList());
+        .thenCompose(metadata ->
+            Async.all(
+                metadata.brokers().stream()
+                    .map(broker ->
+                        SourceCalls.guarded(
+                            GroupListing.list(calls, SourceCalls.addressOf(broker))))
+                    .toList()))
+        .thenApply(all ->
+            all.stream()
+                .flatMap(List::stream)
+                .filter(GroupListing::isShareGroup)
+                .map(ListedGroup::groupId)
+                .toList());
   }
 
   /** Asks the group's coordinator, because only that can tell that it is gone. */
@@ -62,12 +59,11 @@ record ShareListing(SourceCalls calls) {
     var find = new FindCoordinatorRequestData().setCoordinatorKeys(List.of(name));
     return calls
         .callAny(new FindCoordinatorRequest.Builder(find), FindCoordinatorResponse.class)
-        .thenCompose(
-            response -> {
-              var found = response.coordinators().get(0);
-              check(found.errorCode());
-              return readAt(HostAndPort.fromParts(found.host(), found.port()).toString(), name);
-            });
+        .thenCompose(response -> {
+          var found = response.coordinators().get(0);
+          check(found.errorCode());
+          return readAt(HostAndPort.fromParts(found.host(), found.port()).toString(), name);
+        });
   }
 
   private CompletableFuture<SourceQueues> readAt(String address, String name) {
@@ -91,28 +87,27 @@ record ShareListing(SourceCalls calls) {
             address,
             new ShareGroupDescribeRequest.Builder(describe),
             ShareGroupDescribeResponse.class)
-        .thenCompose(
-            response -> {
-              var group = response.data().groups().get(0);
-              if (group.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()) {
-                return CompletableFuture.completedFuture(SourceQueues.ABSENT);
-              }
-              // Kafka hides all members if one reads a topic that the caller may not describe.
-              boolean hidesMembers = group.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code();
-              check(hidesMembers ? Errors.NONE.code() : group.errorCode());
-              int members = hidesMembers ? 1 : group.members().size();
-              return calls
-                  .call(
+        .thenCompose(response -> {
+          var group = response.data().groups().get(0);
+          if (group.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()) {
+            return CompletableFuture.completedFuture(SourceQueues.ABSENT);
+          }
+          // Kafka hides all members if one reads a topic that the caller may not describe.
+          boolean hidesMembers = group.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code();
+          check(hidesMembers ? Errors.NONE.code() : group.errorCode());
+          int members = hidesMembers ? 1 : group.members().size();
+          return calls
+              .call(
+                  address,
+                  new DescribeShareGroupOffsetsRequest.Builder(offsets),
+                  DescribeShareGroupOffsetsResponse.class)
+              .thenCombine(
+                  calls.call(
                       address,
-                      new DescribeShareGroupOffsetsRequest.Builder(offsets),
-                      DescribeShareGroupOffsetsResponse.class)
-                  .thenCombine(
-                      calls.call(
-                          address,
-                          new DescribeConfigsRequest.Builder(configs),
-                          DescribeConfigsResponse.class),
-                      (starts, settings) -> queuesOf(starts, settings, members));
-            });
+                      new DescribeConfigsRequest.Builder(configs),
+                      DescribeConfigsResponse.class),
+                  (starts, settings) -> queuesOf(starts, settings, members));
+        });
   }
 
   static SourceQueues queuesOf(

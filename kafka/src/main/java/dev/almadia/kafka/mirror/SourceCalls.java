@@ -49,15 +49,14 @@ final class SourceCalls implements AutoCloseable {
 
   /** Turns whatever a nonsensical answer has thrown into a failure of the source. */
   static <T> CompletableFuture<T> guarded(CompletableFuture<T> future) {
-    return future.exceptionallyCompose(
-        thrown -> {
-          Throwable cause = Statuses.unwrap(thrown);
-          if (cause instanceof BrokerException || cause instanceof InvariantViolation) {
-            return CompletableFuture.failedFuture(thrown);
-          }
-          LOG.debug("a source has sent a malformed answer", cause);
-          return CompletableFuture.failedFuture(SourceClient.malformed());
-        });
+    return future.exceptionallyCompose(thrown -> {
+      Throwable cause = Statuses.unwrap(thrown);
+      if (cause instanceof BrokerException || cause instanceof InvariantViolation) {
+        return CompletableFuture.failedFuture(thrown);
+      }
+      LOG.debug("a source has sent a malformed answer", cause);
+      return CompletableFuture.failedFuture(SourceClient.malformed());
+    });
   }
 
   CompletableFuture<SourceClient.Reply> fetch(
@@ -73,27 +72,25 @@ final class SourceCalls implements AutoCloseable {
   <R> CompletableFuture<R> callAny(AbstractRequest.Builder<?> request, Class<R> type) {
     return client
         .bootstrapServers()
-        .thenCompose(
-            bootstrap -> {
-              List<String> all =
-                  Stream.concat(bootstrap.stream(), brokers.stream()).distinct().toList();
-              return attempt(
-                  all, Math.min(ATTEMPTS_MAX, all.size()), address -> call(address, request, type));
-            });
+        .thenCompose(bootstrap -> {
+          List<String> all =
+              Stream.concat(bootstrap.stream(), brokers.stream()).distinct().toList();
+          return attempt(
+              all, Math.min(ATTEMPTS_MAX, all.size()), address -> call(address, request, type));
+        });
   }
 
   private <R> CompletableFuture<R> attempt(
       List<String> addresses, int left, Function<String, CompletableFuture<R>> call) {
     int mine = turn.get();
     return call.apply(addresses.get(Math.floorMod(mine, addresses.size())))
-        .exceptionallyCompose(
-            thrown -> {
-              turn.compareAndSet(mine, mine + 1);
-              CompletableFuture<R> failed = CompletableFuture.failedFuture(thrown);
-              return left <= 1
-                  ? failed
-                  : attempt(addresses, left - 1, call).exceptionallyCompose(later -> failed);
-            });
+        .exceptionallyCompose(thrown -> {
+          turn.compareAndSet(mine, mine + 1);
+          CompletableFuture<R> failed = CompletableFuture.failedFuture(thrown);
+          return left <= 1
+              ? failed
+              : attempt(addresses, left - 1, call).exceptionallyCompose(later -> failed);
+        });
   }
 
   /** The metadata of some topics, or of all for null. It creates none. */
@@ -101,16 +98,15 @@ final class SourceCalls implements AutoCloseable {
     return callAny(
             new MetadataRequest.Builder(topics == null ? null : List.copyOf(topics), false),
             MetadataResponse.class)
-        .thenApply(
-            response -> {
-              if (response.data().brokers().isEmpty()) {
-                // It knows no topics yet either, and they would look deleted.
-                throw MirrorErrors.ofSource(
-                    MirrorCode.SOURCE_UNREACHABLE.note("the source's broker is still starting"));
-              }
-              brokers = response.data().brokers().stream().map(SourceCalls::addressOf).toList();
-              return response.data();
-            });
+        .thenApply(response -> {
+          if (response.data().brokers().isEmpty()) {
+            // It knows no topics yet either, and they would look deleted.
+            throw MirrorErrors.ofSource(
+                MirrorCode.SOURCE_UNREACHABLE.note("the source's broker is still starting"));
+          }
+          brokers = response.data().brokers().stream().map(SourceCalls::addressOf).toList();
+          return response.data();
+        });
   }
 
   @Override

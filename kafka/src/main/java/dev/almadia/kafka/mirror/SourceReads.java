@@ -85,26 +85,24 @@ final class SourceReads {
     int bytes = (int) Math.min(bytesMax, quotaBytes);
     return calls
         .fetch(reads.get(0).partition().leader(), waitMs > 0, requestOf(reads, bytes, waitMs))
-        .thenCompose(
-            reply -> {
-              FetchResponseData answer = ((FetchResponse) reply.response()).data();
-              int pauseMs = answer.throttleTimeMs();
-              boolean isEmptied =
-                  pauseMs > 0 && answer.responses().isEmpty() && answer.errorCode() == 0;
-              fitToQuota(bytes, pauseMs, isEmptied);
-              if (!isEmptied) {
-                return resultsOf(reads, answer, reply.connection());
-              }
-              if (System.nanoTime() - untilNanos < 0) {
-                return fetch(reads, bytesMax, waitMs, untilNanos);
-              }
-              Fetched throttled =
-                  new Fetched.Failed(
-                      MirrorCode.SOURCE_THROTTLED.note(
-                          "a quota of the source holds the records back; if that lasts, raise it"));
-              return CompletableFuture.completedFuture(
-                  Collections.nCopies(reads.size(), throttled));
-            });
+        .thenCompose(reply -> {
+          FetchResponseData answer = ((FetchResponse) reply.response()).data();
+          int pauseMs = answer.throttleTimeMs();
+          boolean isEmptied =
+              pauseMs > 0 && answer.responses().isEmpty() && answer.errorCode() == 0;
+          fitToQuota(bytes, pauseMs, isEmptied);
+          if (!isEmptied) {
+            return resultsOf(reads, answer, reply.connection());
+          }
+          if (System.nanoTime() - untilNanos < 0) {
+            return fetch(reads, bytesMax, waitMs, untilNanos);
+          }
+          Fetched throttled =
+              new Fetched.Failed(
+                  MirrorCode.SOURCE_THROTTLED.note(
+                      "a quota of the source holds the records back; if that lasts, raise it"));
+          return CompletableFuture.completedFuture(Collections.nCopies(reads.size(), throttled));
+        });
   }
 
   private void fitToQuota(long askedBytes, int pauseMs, boolean isEmptied) {
@@ -167,20 +165,17 @@ final class SourceReads {
     // Such a refusal does not say on which side the offset lies.
     return ranges(
             partitions.stream()
-                .filter(
-                    partition ->
-                        dataOf.apply(partition).errorCode() == Errors.OFFSET_OUT_OF_RANGE.code())
+                .filter(partition ->
+                    dataOf.apply(partition).errorCode() == Errors.OFFSET_OUT_OF_RANGE.code())
                 .toList())
-        .thenApply(
-            ranges ->
-                partitions.stream()
-                    .map(
-                        partition ->
-                            fetched(
-                                dataOf.apply(partition),
-                                ranges.get(partition),
-                                connection + "/" + partition.leaderEpoch()))
-                    .toList());
+        .thenApply(ranges ->
+            partitions.stream()
+                .map(partition ->
+                    fetched(
+                        dataOf.apply(partition),
+                        ranges.get(partition),
+                        connection + "/" + partition.leaderEpoch()))
+                .toList());
   }
 
   private static Fetched fetched(
@@ -218,34 +213,26 @@ final class SourceReads {
       // In this order, no offset can overtake the next one.
       all.add(
           offsets(led, ListOffsetsRequest.EARLIEST_TIMESTAMP, IsolationLevel.READ_UNCOMMITTED)
-              .thenCompose(
-                  starts ->
-                      offsets(
-                              led,
-                              ListOffsetsRequest.LATEST_TIMESTAMP,
-                              IsolationLevel.READ_COMMITTED)
-                          .thenCompose(
-                              stableEnds ->
-                                  offsets(
-                                          led,
-                                          ListOffsetsRequest.LATEST_TIMESTAMP,
-                                          IsolationLevel.READ_UNCOMMITTED)
-                                      .thenAccept(
-                                          ends -> {
-                                            for (SourcePartition partition : led) {
-                                              TopicPartition key = keyOf(partition);
-                                              if (starts.containsKey(key)
-                                                  && stableEnds.containsKey(key)
-                                                  && ends.containsKey(key)) {
-                                                ranges.put(
-                                                    partition,
-                                                    new SourceRange(
-                                                        starts.get(key),
-                                                        stableEnds.get(key),
-                                                        ends.get(key)));
-                                              }
-                                            }
-                                          }))));
+              .thenCompose(starts ->
+                  offsets(led, ListOffsetsRequest.LATEST_TIMESTAMP, IsolationLevel.READ_COMMITTED)
+                      .thenCompose(stableEnds ->
+                          offsets(
+                                  led,
+                                  ListOffsetsRequest.LATEST_TIMESTAMP,
+                                  IsolationLevel.READ_UNCOMMITTED)
+                              .thenAccept(ends -> {
+                                for (SourcePartition partition : led) {
+                                  TopicPartition key = keyOf(partition);
+                                  if (starts.containsKey(key)
+                                      && stableEnds.containsKey(key)
+                                      && ends.containsKey(key)) {
+                                    ranges.put(
+                                        partition,
+                                        new SourceRange(
+                                            starts.get(key), stableEnds.get(key), ends.get(key)));
+                                  }
+                                }
+                              }))));
     }
     return Async.all(all).handle((done, someLeaderFailed) -> ranges);
   }
@@ -269,20 +256,17 @@ final class SourceReads {
             .setTimeoutMs(SourceNetwork.REQUEST_MS);
     return calls
         .call(led.get(0).leader(), request, ListOffsetsResponse.class)
-        .thenApply(
-            response -> {
-              Map<TopicPartition, Long> offsets = new HashMap<>();
-              for (var topic : response.topics()) {
-                topic.partitions().stream()
-                    .filter(one -> one.errorCode() == 0 && one.offset() >= 0)
-                    .forEach(
-                        one ->
-                            offsets.put(
-                                new TopicPartition(topic.name(), one.partitionIndex()),
-                                one.offset()));
-              }
-              return offsets;
-            });
+        .thenApply(response -> {
+          Map<TopicPartition, Long> offsets = new HashMap<>();
+          for (var topic : response.topics()) {
+            topic.partitions().stream()
+                .filter(one -> one.errorCode() == 0 && one.offset() >= 0)
+                .forEach(one ->
+                    offsets.put(
+                        new TopicPartition(topic.name(), one.partitionIndex()), one.offset()));
+          }
+          return offsets;
+        });
   }
 
   private static TopicPartition keyOf(SourcePartition partition) {

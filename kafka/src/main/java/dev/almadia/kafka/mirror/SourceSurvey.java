@@ -37,36 +37,31 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
   CompletableFuture<List<MirrorNote>> run() {
     return calls
         .metadata(List.of("_schemas"))
-        .thenCompose(
-            metadata -> {
-              List<CompletableFuture<List<MirrorNote>>> parts = new ArrayList<>();
-              metadata
-                  .brokers()
-                  .forEach(
-                      broker ->
-                          parts.add(
-                              orNote(
-                                  shareGroups(SourceCalls.addressOf(broker)),
-                                  MirrorCode.SOURCE_UNREACHABLE,
-                                  "a broker that the source announces cannot be asked")));
-              parts.add(
-                  orNote(acls(), MirrorCode.NOT_MIRRORED, "the source's ACLs cannot be counted"));
-              parts.add(
-                  orNote(
-                      defaults(metadata.brokers().iterator().next()),
-                      MirrorCode.DIFFERS,
-                      "the source's defaults, such as topic creation, cannot be compared"));
-              boolean hasSchemas =
-                  metadata.topics().stream().anyMatch(topic -> topic.errorCode() == 0);
-              return Async.all(parts)
-                  .thenApply(
-                      all -> {
-                        List<MirrorNote> notes = new ArrayList<>();
-                        all.forEach(notes::addAll);
-                        notes.addAll(general(hasSchemas));
-                        return notes;
-                      });
-            });
+        .thenCompose(metadata -> {
+          List<CompletableFuture<List<MirrorNote>>> parts = new ArrayList<>();
+          metadata
+              .brokers()
+              .forEach(broker ->
+                  parts.add(
+                      orNote(
+                          shareGroups(SourceCalls.addressOf(broker)),
+                          MirrorCode.SOURCE_UNREACHABLE,
+                          "a broker that the source announces cannot be asked")));
+          parts.add(orNote(acls(), MirrorCode.NOT_MIRRORED, "the source's ACLs cannot be counted"));
+          parts.add(
+              orNote(
+                  defaults(metadata.brokers().iterator().next()),
+                  MirrorCode.DIFFERS,
+                  "the source's defaults, such as topic creation, cannot be compared"));
+          boolean hasSchemas = metadata.topics().stream().anyMatch(topic -> topic.errorCode() == 0);
+          return Async.all(parts)
+              .thenApply(all -> {
+                List<MirrorNote> notes = new ArrayList<>();
+                all.forEach(notes::addAll);
+                notes.addAll(general(hasSchemas));
+                return notes;
+              });
+        });
   }
 
   /** What holds for every source of this kind. */
@@ -113,40 +108,35 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
 
   private CompletableFuture<List<MirrorNote>> shareGroups(String address) {
     return GroupListing.list(calls, address)
-        .thenApply(
-            groups -> {
-              String names =
-                  groups.stream()
-                      .filter(GroupListing::isShareGroup)
-                      .map(ListedGroup::groupId)
-                      .sorted()
-                      .collect(Collectors.joining(", "));
-              return names.isEmpty() || (isWhole && kind != Kind.OLD_ALMADIA)
-                  ? List.of()
-                  : List.of(
-                      MirrorCode.NOT_MIRRORED.note(
-                          (isWhole
-                                  ? "the source is below feature level 4"
-                                  : "this mirror is not whole")
-                              + ", so share groups and queue groups are not mirrored: "
-                              + SafeText.of(names)));
-            });
+        .thenApply(groups -> {
+          String names =
+              groups.stream()
+                  .filter(GroupListing::isShareGroup)
+                  .map(ListedGroup::groupId)
+                  .sorted()
+                  .collect(Collectors.joining(", "));
+          return names.isEmpty() || (isWhole && kind != Kind.OLD_ALMADIA)
+              ? List.of()
+              : List.of(
+                  MirrorCode.NOT_MIRRORED.note(
+                      (isWhole ? "the source is below feature level 4" : "this mirror is not whole")
+                          + ", so share groups and queue groups are not mirrored: "
+                          + SafeText.of(names)));
+        });
   }
 
   private CompletableFuture<List<MirrorNote>> acls() {
     return calls
         .callAny(new DescribeAclsRequest.Builder(AclBindingFilter.ANY), DescribeAclsResponse.class)
-        .thenApply(
-            response -> {
-              if (response.data().errorCode() != Errors.SECURITY_DISABLED.code()) {
-                demandNoError(response.data().errorCode());
-              }
-              long count =
-                  response.acls().stream().mapToLong(resource -> resource.acls().size()).sum();
-              return count == 0
-                  ? List.of()
-                  : List.of(MirrorCode.NOT_MIRRORED.note("ACLs on the source: " + count));
-            });
+        .thenApply(response -> {
+          if (response.data().errorCode() != Errors.SECURITY_DISABLED.code()) {
+            demandNoError(response.data().errorCode());
+          }
+          long count = response.acls().stream().mapToLong(resource -> resource.acls().size()).sum();
+          return count == 0
+              ? List.of()
+              : List.of(MirrorCode.NOT_MIRRORED.note("ACLs on the source: " + count));
+        });
   }
 
   private CompletableFuture<List<MirrorNote>> defaults(
@@ -161,16 +151,15 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
             new DescribeConfigsRequestData().setResources(List.of(resource)));
     return calls
         .call(SourceCalls.addressOf(broker), request, DescribeConfigsResponse.class)
-        .thenApply(
-            response -> {
-              var result = response.data().results().get(0);
-              demandNoError(result.errorCode());
-              Map<String, String> values = new HashMap<>();
-              result.configs().stream()
-                  .filter(one -> one.value() != null)
-                  .forEach(one -> values.put(one.name(), SafeText.of(one.value())));
-              return compare(values).stream().map(MirrorCode.DIFFERS::note).toList();
-            });
+        .thenApply(response -> {
+          var result = response.data().results().get(0);
+          demandNoError(result.errorCode());
+          Map<String, String> values = new HashMap<>();
+          result.configs().stream()
+              .filter(one -> one.value() != null)
+              .forEach(one -> values.put(one.name(), SafeText.of(one.value())));
+          return compare(values).stream().map(MirrorCode.DIFFERS::note).toList();
+        });
   }
 
   private List<String> compare(Map<String, String> source) {
@@ -210,18 +199,17 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
             "log.retention.ms",
             "604800000");
     new TreeMap<>(usual)
-        .forEach(
-            (name, value) -> {
-              if (!source.getOrDefault(name, value).equals(value)) {
-                differences.add(
-                    "the source has "
-                        + name
-                        + "="
-                        + source.get(name)
-                        + "; mirrored topics keep that, and topics that are created here get "
-                        + value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (!source.getOrDefault(name, value).equals(value)) {
+            differences.add(
+                "the source has "
+                    + name
+                    + "="
+                    + source.get(name)
+                    + "; mirrored topics keep that, and topics that are created here get "
+                    + value);
+          }
+        });
     return differences;
   }
 }

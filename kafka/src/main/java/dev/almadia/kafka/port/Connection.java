@@ -314,7 +314,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void schedule(Runnable event, long delayMs) {
-    var unused = executor().schedule(() -> step(event), delayMs, TimeUnit.MILLISECONDS);
+    var _ = executor().schedule(() -> step(event), delayMs, TimeUnit.MILLISECONDS);
   }
 
   private void leaveQueue() {
@@ -537,7 +537,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         finish(running.remove());
       } else {
         int before = response.unsentBytes();
-        var unused = channel.write(response.nextChunk(channel.alloc()), channel.voidPromise());
+        var _ = channel.write(response.nextChunk(channel.alloc()), channel.voidPromise());
         transferredBytes += before - response.unsentBytes();
         hasWritten = true;
       }
@@ -622,7 +622,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         nextCharge.close();
       }
       port.onClosed(this);
-      var unused = channel.close();
+      var _ = channel.close();
     }
   }
 

@@ -145,7 +145,7 @@ public final class KafkaPort implements KafkaModule.Port {
         connection.clientHost(),
         reason -> connection.evict(new Refusal(Refusal.Reason.CONNECTIONS, reason)))) {
       // The eviction is queued, and no request may be read before it.
-      var unused = channel.close();
+      var _ = channel.close();
     }
   }
 
@@ -215,7 +215,7 @@ public final class KafkaPort implements KafkaModule.Port {
   @Override
   public void drain() {
     listeners.forEach(listener -> listener.socket.close().awaitUninterruptibly(CLOSE_MS));
-    var unused = loops.schedule(this::drainConnections, LINGER_MS, TimeUnit.MILLISECONDS);
+    var _ = loops.schedule(this::drainConnections, LINGER_MS, TimeUnit.MILLISECONDS);
   }
 
   private synchronized void drainConnections() {

@@ -127,10 +127,9 @@ final class Sasl {
     }
     return session
         .authenticate(chosen.equals(PLAIN) ? message.group("user") : "", message.group("token"))
-        .thenApply(
-            lifetimeMs ->
-                new SaslAuthenticateResponseData()
-                    .setErrorMessage(null)
-                    .setSessionLifetimeMs(lifetimeMs));
+        .thenApply(lifetimeMs ->
+            new SaslAuthenticateResponseData()
+                .setErrorMessage(null)
+                .setSessionLifetimeMs(lifetimeMs));
   }
 }

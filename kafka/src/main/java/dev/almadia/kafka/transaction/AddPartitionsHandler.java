@@ -79,15 +79,14 @@ final class AddPartitionsHandler
     }
     return GroupGate.forEach(
             context, names, name -> answer(context, Objects.requireNonNull(byName.get(name))))
-        .thenApply(
-            results -> {
-              KeyedRows.fillByName(
-                  response.resultsByTransaction(),
-                  results,
-                  AddPartitionsToTxnResult::transactionalId,
-                  AddPartitionsToTxnResult::setTransactionalId);
-              return response;
-            });
+        .thenApply(results -> {
+          KeyedRows.fillByName(
+              response.resultsByTransaction(),
+              results,
+              AddPartitionsToTxnResult::transactionalId,
+              AddPartitionsToTxnResult::setTransactionalId);
+          return response;
+        });
   }
 
   /** No partition is added or verified if one of them is refused. */
@@ -139,12 +138,10 @@ final class AddPartitionsHandler
         isRefused
             ? CompletableFuture.completedFuture(forAll(Errors.OPERATION_NOT_ATTEMPTED))
             : decide(context, sent, valid.stream().map(Valid::raftGroupId).toList());
-    return decided.thenApply(
-        errors -> {
-          valid.forEach(
-              one -> one.row().setPartitionErrorCode(errors.apply(one.raftGroupId()).code()));
-          return result;
-        });
+    return decided.thenApply(errors -> {
+      valid.forEach(one -> one.row().setPartitionErrorCode(errors.apply(one.raftGroupId()).code()));
+      return result;
+    });
   }
 
   /** Gives the error of each partition by its Raft group. */
@@ -155,17 +152,16 @@ final class AddPartitionsHandler
     }
     return producers
         .describe(context, sent.transactionalId())
-        .handle(
-            (id, thrown) -> {
-              if (thrown == null) {
-                return verify(sent, id);
-              }
-              Errors error = KafkaErrors.of(thrown).error();
-              return forAll(
-                  error == Errors.TRANSACTIONAL_ID_NOT_FOUND
-                      ? Errors.INVALID_PRODUCER_ID_MAPPING
-                      : error);
-            });
+        .handle((id, thrown) -> {
+          if (thrown == null) {
+            return verify(sent, id);
+          }
+          Errors error = KafkaErrors.of(thrown).error();
+          return forAll(
+              error == Errors.TRANSACTIONAL_ID_NOT_FOUND
+                  ? Errors.INVALID_PRODUCER_ID_MAPPING
+                  : error);
+        });
   }
 
   private static LongFunction<Errors> verify(

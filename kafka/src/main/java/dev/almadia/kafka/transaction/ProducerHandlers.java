@@ -88,11 +88,10 @@ final class ProducerHandlers {
             from(context, name, request.producerId(), request.producerEpoch())
                 .setInit(request.transactionTimeoutMs()),
             INIT_KNOWS_FENCED)
-        .thenApply(
-            id ->
-                new InitProducerIdResponseData()
-                    .setProducerId(id.getProducerId())
-                    .setProducerEpoch((short) id.getEpoch()));
+        .thenApply(id ->
+            new InitProducerIdResponseData()
+                .setProducerId(id.getProducerId())
+                .setProducerEpoch((short) id.getEpoch()));
   }
 
   /** Lists participants in the producer's transaction, and opens one if there is none. */
@@ -123,12 +122,11 @@ final class ProducerHandlers {
     KafkaTransactionRequest.Builder add =
         from(context, request.transactionalId(), request.producerId(), request.producerEpoch());
     return retried(calls.coordinatorOf(request.groupId()))
-        .thenCompose(
-            coordinator ->
-                send(
-                    context,
-                    add.setAdd(KafkaParticipants.newBuilder().addGroupIds(coordinator)),
-                    KNOWS_FENCED))
+        .thenCompose(coordinator ->
+            send(
+                context,
+                add.setAdd(KafkaParticipants.newBuilder().addGroupIds(coordinator)),
+                KNOWS_FENCED))
         .thenApply(id -> new AddOffsetsToTxnResponseData());
   }
 
@@ -145,11 +143,10 @@ final class ProducerHandlers {
             end.setEnd(
                 KafkaEnd.newBuilder().setCommit(request.committed()).setRaisesEpoch(raisesEpoch)),
             KNOWS_FENCED)
-        .thenApply(
-            id ->
-                new EndTxnResponseData()
-                    .setProducerId(id.getProducerId())
-                    .setProducerEpoch((short) id.getEpoch()));
+        .thenApply(id ->
+            new EndTxnResponseData()
+                .setProducerId(id.getProducerId())
+                .setProducerEpoch((short) id.getEpoch()));
   }
 
   private static void requireUse(RequestContext context, String name) {
@@ -188,22 +185,20 @@ final class ProducerHandlers {
       return CompletableFuture.failedFuture(Errors.INVALID_REQUEST.exception());
     }
     return retried(calls.send(request.build(), context.call()))
-        .thenApply(
-            response -> {
-              Errors error = Errors.forCode((short) response.getError());
-              (error == Errors.PRODUCER_FENCED && context.version() < knowsFenced
-                      ? Errors.INVALID_PRODUCER_EPOCH
-                      : error)
-                  .maybeThrow();
-              return response.getId();
-            });
+        .thenApply(response -> {
+          Errors error = Errors.forCode((short) response.getError());
+          (error == Errors.PRODUCER_FENCED && context.version() < knowsFenced
+                  ? Errors.INVALID_PRODUCER_EPOCH
+                  : error)
+              .maybeThrow();
+          return response.getId();
+        });
   }
 
   /** The outcome is unknown, so the error must not be a final one. */
   private static <T> CompletableFuture<T> retried(CompletableFuture<T> call) {
-    return call.exceptionally(
-        thrown -> {
-          throw KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR).exception();
-        });
+    return call.exceptionally(thrown -> {
+      throw KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR).exception();
+    });
   }
 }

@@ -151,11 +151,9 @@ public final class TransactionApis {
                     ? described(context, response.getId())
                     : new TransactionState().setErrorCode((short) response.getError()),
             context.executor())
-        .exceptionally(
-            thrown ->
-                new TransactionState()
-                    .setErrorCode(
-                        KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR).code()));
+        .exceptionally(thrown ->
+            new TransactionState()
+                .setErrorCode(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR).code()));
   }
 
   private TransactionState described(RequestContext context, TransactionalIdRecord id) {
@@ -222,36 +220,29 @@ public final class TransactionApis {
                 states.stream().filter(state -> !STATES.contains(state)).toList());
     return calls
         .list(context.call())
-        .thenCompose(
-            all ->
-                data.broker()
-                    .readPool()
-                    .supply(
-                        () ->
-                            response.setTransactionStates(
-                                all.stream()
-                                    .filter(
-                                        id ->
-                                            (states.isEmpty() || states.contains(stateOf(id)))
-                                                && (producers.isEmpty()
-                                                    || producers.contains(id.getProducerId())))
-                                    .filter(
-                                        id ->
-                                            startMs(id) < begunBeforeMs
-                                                && names.value().test(id.getName())
-                                                && context.shows(
-                                                    PERMISSION_PRODUCER_DESCRIBE, id.getName()))
-                                    .map(
-                                        id ->
-                                            new ListTransactionsResponseData.TransactionState()
-                                                .setTransactionalId(id.getName())
-                                                .setProducerId(id.getProducerId())
-                                                .setTransactionState(stateOf(id)))
-                                    .toList())))
-        .exceptionally(
-            thrown ->
-                response.setErrorCode(
-                    KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_LOAD_IN_PROGRESS).code()));
+        .thenCompose(all ->
+            data.broker()
+                .readPool()
+                .supply(() ->
+                    response.setTransactionStates(
+                        all.stream()
+                            .filter(id ->
+                                (states.isEmpty() || states.contains(stateOf(id)))
+                                    && (producers.isEmpty()
+                                        || producers.contains(id.getProducerId())))
+                            .filter(id ->
+                                startMs(id) < begunBeforeMs
+                                    && names.value().test(id.getName())
+                                    && context.shows(PERMISSION_PRODUCER_DESCRIBE, id.getName()))
+                            .map(id ->
+                                new ListTransactionsResponseData.TransactionState()
+                                    .setTransactionalId(id.getName())
+                                    .setProducerId(id.getProducerId())
+                                    .setTransactionState(stateOf(id)))
+                            .toList())))
+        .exceptionally(thrown ->
+            response.setErrorCode(
+                KafkaErrors.ofCoordinator(thrown, Errors.COORDINATOR_LOAD_IN_PROGRESS).code()));
   }
 
   private CompletableFuture<DescribeProducersResponseData> describeProducers(
@@ -276,12 +267,11 @@ public final class TransactionApis {
           done =
               done.thenComposeAsync(
                       before -> producersOf(context, topic.groupId(partition)), context.executor())
-                  .handle(
-                      (all, thrown) ->
-                          all == null
-                              ? result.setErrorCode(KafkaErrors.of(thrown).error().code())
-                              : result.setActiveProducers(
-                                  all.stream().map(TransactionApis::stateOf).toList()));
+                  .handle((all, thrown) ->
+                      all == null
+                          ? result.setErrorCode(KafkaErrors.of(thrown).error().code())
+                          : result.setActiveProducers(
+                              all.stream().map(TransactionApis::stateOf).toList()));
         }
       }
     }
@@ -331,33 +321,30 @@ public final class TransactionApis {
         RequestedTopic.byName(cluster, context, PERMISSION_CLUSTER_OPERATE, name);
     topic.check(partition).maybeThrow();
     return producersOf(context, topic.groupId(partition))
-        .thenCompose(
-            all -> {
-              OpenKafkaTransaction open =
-                  all.stream()
-                      .filter(one -> one.getProducerId() == marker.producerId() && one.hasOpen())
-                      .findAny()
-                      .orElseThrow(Errors.INVALID_TXN_STATE::exception)
-                      .getOpen();
-              if (open.getEpoch() != marker.producerEpoch()) {
-                throw Errors.INVALID_PRODUCER_EPOCH.exception();
-              }
-              return calls.abort(open.getId(), context.call());
-            })
-        .thenApply(
-            state -> {
-              boolean isAborted =
-                  state == dev.almadia.v1.TransactionState.TRANSACTION_STATE_ABORTED;
-              if (isAborted) {
-                context.auditChange(name);
-              }
-              return new WriteTxnMarkersResponse(
+        .thenCompose(all -> {
+          OpenKafkaTransaction open =
+              all.stream()
+                  .filter(one -> one.getProducerId() == marker.producerId() && one.hasOpen())
+                  .findAny()
+                  .orElseThrow(Errors.INVALID_TXN_STATE::exception)
+                  .getOpen();
+          if (open.getEpoch() != marker.producerEpoch()) {
+            throw Errors.INVALID_PRODUCER_EPOCH.exception();
+          }
+          return calls.abort(open.getId(), context.call());
+        })
+        .thenApply(state -> {
+          boolean isAborted = state == dev.almadia.v1.TransactionState.TRANSACTION_STATE_ABORTED;
+          if (isAborted) {
+            context.auditChange(name);
+          }
+          return new WriteTxnMarkersResponse(
+                  Map.of(
+                      marker.producerId(),
                       Map.of(
-                          marker.producerId(),
-                          Map.of(
-                              new TopicPartition(name, partition),
-                              isAborted ? Errors.NONE : Errors.INVALID_TXN_STATE)))
-                  .data();
-            });
+                          new TopicPartition(name, partition),
+                          isAborted ? Errors.NONE : Errors.INVALID_TXN_STATE)))
+              .data();
+        });
   }
 }

@@ -290,11 +290,10 @@ class AclDemandsTest {
         for (Row row : rows().stream().filter(one -> one.needs().equals(needs)).toList()) {
           // A group's coordinator may still be starting.
           await()
-              .untilAsserted(
-                  () ->
-                      assertThat(allowed.call(row.request()).toString())
-                          .as(needs)
-                          .matches(row.isServed()));
+              .untilAsserted(() ->
+                  assertThat(allowed.call(row.request()).toString())
+                      .as(needs)
+                      .matches(row.isServed()));
           assertThat(denied.call(row.request()).toString())
               .as("deny " + needs)
               .containsPattern(REFUSAL);

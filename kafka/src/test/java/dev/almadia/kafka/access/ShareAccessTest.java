@@ -284,11 +284,10 @@ class ShareAccessTest {
                 .setConfigurationKeys(null));
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(client.call(request).toString())
-                    .contains("'(hidden)'")
-                    .doesNotContain("'dead'"));
+        .untilAsserted(() ->
+            assertThat(client.call(request).toString())
+                .contains("'(hidden)'")
+                .doesNotContain("'dead'"));
     grant(AccessRole.ACCESS_ROLE_READER, "dead");
     assertThat(client.call(request).toString()).contains("'dead'");
   }

@@ -138,9 +138,8 @@ class WaitingCallsTest {
     List<TextCall> calls = new ArrayList<>();
     Map<String, String> waits = new TreeMap<>(LONG_WAITS);
     for (Channel channel : List.of(connect(1), connect(2))) {
-      waits.forEach(
-          (rpc, request) ->
-              calls.add(begin(channel, rpc, request.replace("OPERATION", operation))));
+      waits.forEach((rpc, request) ->
+          calls.add(begin(channel, rpc, request.replace("OPERATION", operation))));
       // Only the leader lets this one wait.
       waits.remove("FetchPartitions");
     }
@@ -171,17 +170,15 @@ class WaitingCallsTest {
     // On a slow machine, a call can give up before the revocation. It then gets another round.
     Map<String, String> left = new TreeMap<>(LEADER_WAITS);
     await()
-        .untilAsserted(
-            () -> {
-              grant();
-              Map<String, TextCall> calls = new TreeMap<>();
-              left.forEach(
-                  (rpc, request) ->
-                      calls.put(rpc, begin(channel, rpc, request.replace("LEASE", lease))));
-              revoke();
-              left.keySet().removeIf(rpc -> calls.get(rpc).first().contains("ACCESS_DENIED"));
-              assertThat(left).isEmpty();
-            });
+        .untilAsserted(() -> {
+          grant();
+          Map<String, TextCall> calls = new TreeMap<>();
+          left.forEach((rpc, request) ->
+              calls.put(rpc, begin(channel, rpc, request.replace("LEASE", lease))));
+          revoke();
+          left.keySet().removeIf(rpc -> calls.get(rpc).first().contains("ACCESS_DENIED"));
+          assertThat(left).isEmpty();
+        });
     cluster.start(3);
     cluster.awaitSettled();
 

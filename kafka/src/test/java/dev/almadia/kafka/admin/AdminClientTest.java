@@ -160,17 +160,13 @@ class AdminClientTest {
     assertThat(overrides(broker)).containsEntry("num.partitions", "4");
     assertFails(alter(broker, OpType.SET, "num.partitions", "1"), Errors.INVALID_REQUEST);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        admin.describeLogDirs(List.of(3)).allDescriptions().get().get(3).values())
-                    .singleElement()
-                    .satisfies(
-                        disk -> {
-                          assertThat(disk.replicaInfos())
-                              .containsKey(new TopicPartition("sized", 0));
-                          assertThat(disk.totalBytes().orElseThrow()).isPositive();
-                        }));
+        .untilAsserted(() ->
+            assertThat(admin.describeLogDirs(List.of(3)).allDescriptions().get().get(3).values())
+                .singleElement()
+                .satisfies(disk -> {
+                  assertThat(disk.replicaInfos()).containsKey(new TopicPartition("sized", 0));
+                  assertThat(disk.totalBytes().orElseThrow()).isPositive();
+                }));
     assertFails(
         admin.describeDelegationToken().delegationTokens(),
         Errors.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
@@ -273,12 +269,11 @@ class AdminClientTest {
   private static void awaitIsrs(String topic, List<List<Integer>> expected) {
     for (int broker : List.of(1, 2, 3)) {
       await()
-          .until(
-              () ->
-                  metadata(broker, topic, 12).topics().find(topic).partitions().stream()
-                      .map(partition -> partition.isrNodes())
-                      .toList()
-                      .equals(expected));
+          .until(() ->
+              metadata(broker, topic, 12).topics().find(topic).partitions().stream()
+                  .map(partition -> partition.isrNodes())
+                  .toList()
+                  .equals(expected));
     }
   }
 
@@ -300,10 +295,9 @@ class AdminClientTest {
   private static void awaitLeader(String topic, int leader) {
     for (int broker : List.of(1, 2, 3)) {
       await()
-          .until(
-              () ->
-                  metadata(broker, topic, 12).topics().find(topic).partitions().get(0).leaderId()
-                      == leader);
+          .until(() ->
+              metadata(broker, topic, 12).topics().find(topic).partitions().get(0).leaderId()
+                  == leader);
     }
   }
 
@@ -550,16 +544,13 @@ class AdminClientTest {
     create(new NewTopic("moved", Map.of(0, List.of(3, 1, 2)))).get();
     stopUnderWrites(3, "moved");
     await()
-        .untilAsserted(
-            () -> {
-              MetadataResponseData seen = metadata(1, "moved", 12);
-              assertThat(seen.brokers()).hasSize(2);
-              assertThat(seen.topics().find("moved").partitions())
-                  .allMatch(
-                      partition ->
-                          partition.leaderId() > 0
-                              && partition.offlineReplicas().equals(List.of(3)));
-            });
+        .untilAsserted(() -> {
+          MetadataResponseData seen = metadata(1, "moved", 12);
+          assertThat(seen.brokers()).hasSize(2);
+          assertThat(seen.topics().find("moved").partitions())
+              .allMatch(partition ->
+                  partition.leaderId() > 0 && partition.offlineReplicas().equals(List.of(3)));
+        });
 
     cluster.brokers().awaitSettled();
     assertMovesAreCancelledTogether();

@@ -141,9 +141,8 @@ class CollidingKeysTest {
     // These numbers share one slot while the collection has 12,287.
     List<Integer> numbers = IntStream.range(0, COUNT).mapToObj(i -> 1 + i * 12_287).toList();
     var topic = new OffsetDeleteRequestTopic().setName("orders");
-    numbers.forEach(
-        number ->
-            topic.partitions().add(new OffsetDeleteRequestPartition().setPartitionIndex(number)));
+    numbers.forEach(number ->
+        topic.partitions().add(new OffsetDeleteRequestPartition().setPartitionIndex(number)));
     var request = new OffsetDeleteRequestData().setGroupId("billing");
     request.topics().add(topic);
 
@@ -220,11 +219,8 @@ class CollidingKeysTest {
     KeyedRows.fillByNumber(
         topic.assignments(),
         partitions
-            .mapToObj(
-                number ->
-                    new CreatableReplicaAssignment()
-                        .setPartitionIndex(number)
-                        .setBrokerIds(List.of(1)))
+            .mapToObj(number ->
+                new CreatableReplicaAssignment().setPartitionIndex(number).setBrokerIds(List.of(1)))
             .toList(),
         CreatableReplicaAssignment::partitionIndex,
         CreatableReplicaAssignment::setPartitionIndex);

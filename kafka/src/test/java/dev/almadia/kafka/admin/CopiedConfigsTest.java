@@ -32,12 +32,11 @@ class CopiedConfigsTest {
     var described =
         new TopicConfigMapping(() -> BATCH_BYTES, feature -> true, false)
             .describe(original).stream()
-                .map(
-                    row ->
-                        new DescribeConfigsResourceResult()
-                            .setName(row.name())
-                            .setValue(row.value())
-                            .setConfigSource(row.source().id()))
+                .map(row ->
+                    new DescribeConfigsResourceResult()
+                        .setName(row.name())
+                        .setValue(row.value())
+                        .setConfigSource(row.source().id()))
                 .toList();
 
     var configs = CopiedConfigs.of(described, BATCH_BYTES, level);

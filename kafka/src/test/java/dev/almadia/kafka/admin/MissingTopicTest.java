@@ -40,10 +40,8 @@ class MissingTopicTest {
       List<Finding> named = await().until(() -> notes(cluster), found -> !found.isEmpty());
       assertThat(named)
           .singleElement()
-          .satisfies(
-              one ->
-                  assertThat(one.getMessage())
-                      .contains("'orders'", "kafka-auto-create-partitions"));
+          .satisfies(one ->
+              assertThat(one.getMessage()).contains("'orders'", "kafka-auto-create-partitions"));
       cluster.brokers().createTopic("orders", 1);
       cluster.brokers().awaitSettled();
       assertThat(notes(cluster)).isEmpty();

@@ -217,10 +217,9 @@ class TopicDefaultsTest {
             "num.partitions", "0",
             "log.cleanup.policy", "",
             "log.retention.ms", "soon")
-        .forEach(
-            (key, value) ->
-                assertThatThrownBy(() -> set(key, value))
-                    .hasCauseInstanceOf(InvalidConfigurationException.class));
+        .forEach((key, value) ->
+            assertThatThrownBy(() -> set(key, value))
+                .hasCauseInstanceOf(InvalidConfigurationException.class));
     assertThatThrownBy(() -> set("log.retention.hours", "1"))
         .hasCauseInstanceOf(InvalidRequestException.class);
     assertThat(describe(CLUSTER).entries()).isEmpty();

@@ -180,12 +180,10 @@ class BothFormsTest {
         .isNotEmpty()
         .isEqualTo(
             RECORDS.stream()
-                .filter(
-                    record ->
-                        record.getHeadersList().stream()
-                            .anyMatch(
-                                header ->
-                                    header.getKey().equals("a") && header.getValue().isEmpty()))
+                .filter(record ->
+                    record.getHeadersList().stream()
+                        .anyMatch(
+                            header -> header.getKey().equals("a") && header.getValue().isEmpty()))
                 .toList());
 
     TestTopic keyed = TestTopic.create(channel, "keyed", 1, Map.of());

@@ -135,11 +135,8 @@ class DataApisTest {
         .next()
         .setPartitionData(
             IntStream.range(0, 20)
-                .mapToObj(
-                    index ->
-                        new ProduceRequestData.PartitionProduceData()
-                            .setIndex(index)
-                            .setRecords(batch))
+                .mapToObj(index ->
+                    new ProduceRequestData.PartitionProduceData().setIndex(index).setRecords(batch))
                 .toList());
 
     ProduceResponseData response = client.call(request);
@@ -179,11 +176,8 @@ class DataApisTest {
     limit.put(
         Metadata.Key.of("almadia-max-message-bytes", Metadata.ASCII_STRING_MARSHALLER),
         String.valueOf(4 * MIB));
-    assertThatThrownBy(
-            () ->
-                reader
-                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(limit))
-                    .fetch(fetch))
+    assertThatThrownBy(() ->
+            reader.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(limit)).fetch(fetch))
         .hasMessageContaining("maximum receive message size");
   }
 

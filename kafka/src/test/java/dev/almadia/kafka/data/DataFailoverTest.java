@@ -71,14 +71,13 @@ class DataFailoverTest {
   private void resendIsKnownToTheNextLeader() throws Exception {
     int first = writeAtLeader(numbered(7, 0, 0, 2), 0);
     try (RawClient follower = cluster.raw(first % 3 + 1)) {
-      eventually(
-          () -> {
-            ProduceResponseData refused = follower.call(topic.produce(0, numbered(7, 0, 0, 2)));
-            assertThat(only(refused))
-                .extracting("errorCode", "currentLeader.leaderId")
-                .containsExactly(Errors.NOT_LEADER_OR_FOLLOWER.code(), first);
-            assertThat(refused.nodeEndpoints().find(first).port()).isEqualTo(cluster.port(first));
-          });
+      eventually(() -> {
+        ProduceResponseData refused = follower.call(topic.produce(0, numbered(7, 0, 0, 2)));
+        assertThat(only(refused))
+            .extracting("errorCode", "currentLeader.leaderId")
+            .containsExactly(Errors.NOT_LEADER_OR_FOLLOWER.code(), first);
+        assertThat(refused.nodeEndpoints().find(first).port()).isEqualTo(cluster.port(first));
+      });
       assertThat(topic.fetchOnce(follower, 0, MIB).currentLeader().leaderId()).isEqualTo(first);
     }
     brokers.kill(first);
@@ -116,18 +115,16 @@ class DataFailoverTest {
               .setPartition(partition)
               .setToBrokerId(partition + 1)
               .build();
-      eventually(
-          () ->
-              ClusterServiceGrpc.newBlockingStub(brokers.channel(1)).transferLeadership(transfer));
+      eventually(() ->
+          ClusterServiceGrpc.newBlockingStub(brokers.channel(1)).transferLeadership(transfer));
     }
     brokers.awaitSettled();
     long[] ends = {6, 0, 0};
     try (RawClient reader = cluster.raw(1).waitingAtMost(BEFORE_LONG_POLL_ENDS);
         RawClient writer = cluster.raw(2)) {
-      eventually(
-          () ->
-              assertThat(partitions(reader.call(topic.fetch(MIB, ends))))
-                  .allMatch(one -> one.errorCode() == 0));
+      eventually(() ->
+          assertThat(partitions(reader.call(topic.fetch(MIB, ends))))
+              .allMatch(one -> one.errorCode() == 0));
       for (int partition = 0; partition < PARTITIONS; partition++) {
         RequestHeader waiting = reader.send(topic.fetch(MIB, ends).setMaxWaitMs(LONG_POLL_MS), 18);
         assertThat(only(writer.call(topic.produce(partition, numbered(9, 0, 0, 1)))).baseOffset())
@@ -148,21 +145,19 @@ class DataFailoverTest {
             .setConsistency(ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS)
             .setMaxStalenessMs(60_000)
             .build();
-    eventually(
-        () ->
-            assertThat(ConsumerServiceGrpc.newBlockingStub(brokers.channel(3)).fetch(replica))
-                .extracting("servedBy", "nextOffset")
-                .containsExactly(3, 8L));
+    eventually(() ->
+        assertThat(ConsumerServiceGrpc.newBlockingStub(brokers.channel(3)).fetch(replica))
+            .extracting("servedBy", "nextOffset")
+            .containsExactly(3, 8L));
     eventually(() -> assertThat(topic.verify(brokers.channel(3)).getEqual()).isTrue());
     brokers.kill(1);
     brokers.kill(2);
 
     var admin = ClusterServiceGrpc.newBlockingStub(brokers.channel(3));
     var recover = UnsafeRecoverRequest.newBuilder().addLostBrokerIds(1).addLostBrokerIds(2);
-    eventually(
-        () ->
-            recover.setConfirm(
-                admin.unsafeRecover(recover.clone().setValidateOnly(true).build()).getConfirm()));
+    eventually(() ->
+        recover.setConfirm(
+            admin.unsafeRecover(recover.clone().setValidateOnly(true).build()).getConfirm()));
     admin.unsafeRecover(recover.build());
 
     writeAtLeader(numbered(7, 0, 4, 1), 8);

@@ -40,11 +40,10 @@ class RackReadsTest {
       try (RawClient atLeader = cluster.raw(leader);
           RawClient atFollower = cluster.raw(near)) {
         await()
-            .untilAsserted(
-                () ->
-                    assertThat(fetch(atLeader, topic, near, 0))
-                        .extracting("preferredReadReplica", "records")
-                        .containsExactly(near, MemoryRecords.EMPTY));
+            .untilAsserted(() ->
+                assertThat(fetch(atLeader, topic, near, 0))
+                    .extracting("preferredReadReplica", "records")
+                    .containsExactly(near, MemoryRecords.EMPTY));
         assertThat(fetch(atLeader, topic, leader, 0).preferredReadReplica()).isEqualTo(-1);
         assertThat(fetch(atLeader, topic, 9, 0).records().sizeInBytes())
             .as("an unknown rack")

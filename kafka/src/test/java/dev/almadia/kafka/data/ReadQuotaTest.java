@@ -165,11 +165,10 @@ class ReadQuotaTest {
 
     assertThat(
             Stream.of(0, BYTES_PER_SECOND, 1)
-                .map(
-                    rate ->
-                        ConsumerServiceGrpc.newBlockingStub(cluster.channel(broker, newUser(rate)))
-                            .fetch(fetch)
-                            .getNextOffset()))
+                .map(rate ->
+                    ConsumerServiceGrpc.newBlockingStub(cluster.channel(broker, newUser(rate)))
+                        .fetch(fetch)
+                        .getNextOffset()))
         .containsExactly((long) RECORDS, 5L, 1L);
   }
 

@@ -85,11 +85,10 @@ class RestoredGapTest {
       consumer.assign(List.of(COPY));
       consumer.seek(COPY, 0);
       await()
-          .until(
-              () -> {
-                consumer.poll(Duration.ofMillis(100)).forEach(record -> keys.add(record.key()));
-                return consumer.position(COPY) == 2;
-              });
+          .until(() -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(record -> keys.add(record.key()));
+            return consumer.position(COPY) == 2;
+          });
 
       assertThat(keys).containsExactly("kept");
       assertThat(consumer.endOffsets(List.of(COPY))).containsEntry(COPY, 2L);

@@ -59,13 +59,12 @@ class RestoredPartitionTest {
               .build();
       await()
           .ignoreExceptions()
-          .until(
-              () ->
-                  TopicServiceGrpc.newBlockingStub(brokers.channel(1))
-                          .createTopic(copy)
-                          .getRestored()
-                          .getRecords()
-                      == 2);
+          .until(() ->
+              TopicServiceGrpc.newBlockingStub(brokers.channel(1))
+                      .createTopic(copy)
+                      .getRestored()
+                      .getRecords()
+                  == 2);
       var partition = new TopicPartition("orders", 0);
       var member = clients.consumer("group.id", "billing");
       member.subscribe(List.of("orders"));
@@ -99,10 +98,9 @@ class RestoredPartitionTest {
         // The producer had written up to sequence 4, and those records were not uploaded.
         await().until(() -> topic.write(client, numbered(7, 0, 5, 4)).baseOffset() == 2);
         await()
-            .until(
-                () ->
-                    BrokerClusterTest.partition(brokers.channel(leader), "orders", 0).getSegments()
-                        > 1);
+            .until(() ->
+                BrokerClusterTest.partition(brokers.channel(leader), "orders", 0).getSegments()
+                    > 1);
         int epoch = topic.offsetAt(client, -1).leaderEpoch();
         assertThat(epoch).isGreaterThan(oldEpoch);
         assertThat(topic.endOfEpoch(client, oldEpoch, oldEpoch).errorCode())

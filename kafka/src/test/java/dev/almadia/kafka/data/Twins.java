@@ -75,11 +75,10 @@ final class Twins {
         record.hasKey() ? record.getKey().toByteArray() : null,
         record.hasValue() ? record.getValue().toByteArray() : null,
         record.getHeadersList().stream()
-            .map(
-                header ->
-                    new RecordHeader(
-                        header.getKey(),
-                        header.getValueIsNull() ? null : header.getValue().toByteArray()))
+            .map(header ->
+                new RecordHeader(
+                    header.getKey(),
+                    header.getValueIsNull() ? null : header.getValue().toByteArray()))
             .toArray(RecordHeader[]::new));
   }
 

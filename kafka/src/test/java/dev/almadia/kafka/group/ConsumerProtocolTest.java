@@ -87,13 +87,12 @@ class ConsumerProtocolTest {
   private static void awaitShares(int each, List<KafkaConsumer<String, String>> members) {
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              members.forEach(member -> member.poll(Duration.ofMillis(10)));
-              assertThat(members.stream().flatMap(member -> member.assignment().stream()))
-                  .doesNotHaveDuplicates();
-              return members.stream().allMatch(member -> member.assignment().size() == each);
-            });
+        .until(() -> {
+          members.forEach(member -> member.poll(Duration.ofMillis(10)));
+          assertThat(members.stream().flatMap(member -> member.assignment().stream()))
+              .doesNotHaveDuplicates();
+          return members.stream().allMatch(member -> member.assignment().size() == each);
+        });
   }
 
   private static ConsumerGroupDescription describe(String group) throws Exception {
@@ -187,11 +186,10 @@ class ConsumerProtocolTest {
     await()
         .pollInSameThread()
         .ignoreException(RebalanceInProgressException.class)
-        .untilAsserted(
-            () -> {
-              classic.poll(Duration.ofMillis(10));
-              classic.commitSync();
-            });
+        .untilAsserted(() -> {
+          classic.poll(Duration.ofMillis(10));
+          classic.commitSync();
+        });
     assertThat(describe(group).members())
         .extracting(one -> one.upgraded().orElseThrow())
         .containsExactlyInAnyOrder(true, false);

@@ -339,11 +339,10 @@ class KafkaGroupsTest {
   private static void pollUntil(BooleanSupplier holds, KafkaConsumer<?, ?>... polling) {
     await()
         .pollInSameThread()
-        .until(
-            () -> {
-              Arrays.stream(polling).forEach(consumer -> consumer.poll(Duration.ofMillis(10)));
-              return holds.getAsBoolean();
-            });
+        .until(() -> {
+          Arrays.stream(polling).forEach(consumer -> consumer.poll(Duration.ofMillis(10)));
+          return holds.getAsBoolean();
+        });
   }
 
   /** Joins through the gRPC API, and waits for a partition. */

@@ -101,15 +101,9 @@ class RestoredGroupsTest {
       worker.subscribe(List.of(TIERED));
       await()
           .pollInSameThread()
-          .until(
-              () ->
-                  worker.poll(POLL).isEmpty()
-                      && cluster
-                          .brokers()
-                          .runningBroker(1)
-                          .image()
-                          .queueGroups()
-                          .containsKey(QUEUE));
+          .until(() ->
+              worker.poll(POLL).isEmpty()
+                  && cluster.brokers().runningBroker(1).image().queueGroups().containsKey(QUEUE));
 
       assertThat(topics(channel).restoreCluster(restore).getProblemsList()).isEmpty();
 

@@ -252,18 +252,11 @@ class ShareGroupsTest {
     configure(LEASE, null);
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(
-                        admin
-                            .describeConfigs(List.of(resource))
-                            .all()
-                            .get()
-                            .get(resource)
-                            .entries())
-                    .filteredOn(entry -> !entry.isDefault())
-                    .extracting(ConfigEntry::value)
-                    .containsExactly("earliest"));
+        .untilAsserted(() ->
+            assertThat(admin.describeConfigs(List.of(resource)).all().get().get(resource).entries())
+                .filteredOn(entry -> !entry.isDefault())
+                .extracting(ConfigEntry::value)
+                .containsExactly("earliest"));
     assertThat(group().getConfig().getLeaseMs()).isEqualTo(30_000);
   }
 
@@ -296,10 +289,9 @@ class ShareGroupsTest {
             "1",
             "share.session.timeout.ms",
             "2000")
-        .forEach(
-            (key, value) ->
-                assertThatThrownBy(() -> configure(key, value))
-                    .hasCauseInstanceOf(InvalidConfigurationException.class));
+        .forEach((key, value) ->
+            assertThatThrownBy(() -> configure(key, value))
+                .hasCauseInstanceOf(InvalidConfigurationException.class));
 
     assertThatThrownBy(this::group).hasMessageContaining("NOT_FOUND");
   }

@@ -214,14 +214,13 @@ class TwinTest {
               .setProtocolType(oneIn(50) ? "connect" : "consumer")
               .setSessionTimeoutMs(2 * random.nextInt(3_000, 8_000))
               .setRebalanceTimeoutMs(1 + 2 * random.nextInt(oneIn(30) ? 300_000 : 6_000));
-      client.protocols.forEach(
-          name ->
-              request
-                  .protocols()
-                  .add(
-                      new JoinGroupRequestProtocol()
-                          .setName(name)
-                          .setMetadata(ConsumerBytes.subscription(List.of(client.topic, name)))));
+      client.protocols.forEach(name ->
+          request
+              .protocols()
+              .add(
+                  new JoinGroupRequestProtocol()
+                      .setName(name)
+                      .setMetadata(ConsumerBytes.subscription(List.of(client.topic, name)))));
       steps.add(request);
       var response = new CompletableFuture<JoinGroupResponseData>();
       theirs.commit(theirs.shard().classicGroupJoin(context(version), request, response, false));
@@ -239,13 +238,12 @@ class TwinTest {
               answer,
               joined -> MemberMessages.joined(joined, version)));
       client.last =
-          answer.thenAccept(
-              joined -> {
-                client.memberId = joined.getMemberId();
-                client.mustSync = joined.hasGroup();
-                client.generation = joined.hasGroup() ? joined.getGroup().getGeneration() : -1;
-                react(client, joined);
-              });
+          answer.thenAccept(joined -> {
+            client.memberId = joined.getMemberId();
+            client.mustSync = joined.hasGroup();
+            client.generation = joined.hasGroup() ? joined.getGroup().getGeneration() : -1;
+            react(client, joined);
+          });
     }
 
     /** The random part of the member id that Kafka has just made, if it made one. */
@@ -289,14 +287,13 @@ class TwinTest {
       }
       memberIds().stream()
           .filter(id -> !oneIn(10))
-          .forEach(
-              id ->
-                  request
-                      .assignments()
-                      .add(
-                          new SyncGroupRequestAssignment()
-                              .setMemberId(id)
-                              .setAssignment(new byte[] {(byte) random.nextInt()})));
+          .forEach(id ->
+              request
+                  .assignments()
+                  .add(
+                      new SyncGroupRequestAssignment()
+                          .setMemberId(id)
+                          .setAssignment(new byte[] {(byte) random.nextInt()})));
       steps.add(request);
       var response = new CompletableFuture<SyncGroupResponseData>();
       theirs.commit(theirs.shard().classicGroupSync(context(version), request, response));

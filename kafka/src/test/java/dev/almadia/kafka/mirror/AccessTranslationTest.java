@@ -88,15 +88,14 @@ class AccessTranslationTest {
     quota("user", null, "consumer_byte_rate", 200);
 
     assertThat(found.result().quotas())
-        .map(
-            one ->
-                one.getPrincipal()
-                    + " "
-                    + one.getInBytesPerSecond()
-                    + " "
-                    + one.getOutBytesPerSecond()
-                    + " "
-                    + one.getInheritsDefault())
+        .map(one ->
+            one.getPrincipal()
+                + " "
+                + one.getInBytesPerSecond()
+                + " "
+                + one.getOutBytesPerSecond()
+                + " "
+                + one.getInheritsDefault())
         .containsExactly("* 100 200 false", "key:ann 1 0 true");
   }
 

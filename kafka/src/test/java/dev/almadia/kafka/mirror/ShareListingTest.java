@@ -63,14 +63,13 @@ class ShareListingTest {
     var group = new DescribeShareGroupOffsetsResponseGroup().setTopics(List.of(topic));
     var result =
         new DescribeConfigsResponseData.DescribeConfigsResult().setErrorCode(ofConfigs.code());
-    configs.forEach(
-        (name, value) ->
-            result
-                .configs()
-                .add(
-                    new DescribeConfigsResponseData.DescribeConfigsResourceResult()
-                        .setName(name)
-                        .setValue(value)));
+    configs.forEach((name, value) ->
+        result
+            .configs()
+            .add(
+                new DescribeConfigsResponseData.DescribeConfigsResourceResult()
+                    .setName(name)
+                    .setValue(value)));
     return ShareListing.queuesOf(
         new DescribeShareGroupOffsetsResponse(
             new DescribeShareGroupOffsetsResponseData().setGroups(List.of(group))),

@@ -57,14 +57,13 @@ class SourceClientTest {
   void aPortOfAnotherProtocolIsNamed(String answer, boolean withSasl) throws Exception {
     try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"))) {
       var serving =
-          new FutureTask<>(
-              () -> {
-                try (Socket client = server.accept()) {
-                  client.getInputStream().read();
-                  client.getOutputStream().write(HexFormat.of().parseHex(answer));
-                  return client.getInputStream().readAllBytes();
-                }
-              });
+          new FutureTask<>(() -> {
+            try (Socket client = server.accept()) {
+              client.getInputStream().read();
+              client.getOutputStream().write(HexFormat.of().parseHex(answer));
+              return client.getInputStream().readAllBytes();
+            }
+          });
       new Thread(serving).start();
 
       assertThat(

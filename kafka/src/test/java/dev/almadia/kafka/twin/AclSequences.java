@@ -113,14 +113,12 @@ final class AclSequences {
                 Sequence.of("acls-none", callingAll(apis, own -> List.of()), inEachVersion),
                 Sequence.of("acls-few", callingAll(apis, AclSequences::drawSome), inEachVersion)));
     if (hasKafka) {
-      OPERATIONS.forEach(
-          (type, operations) ->
-              operations.forEach(
-                  denied ->
-                      all.add(
-                          Sequence.of(
-                              "acls-but-" + type + "-" + denied,
-                              callingAll(apis, own -> own.allBut(type, denied))))));
+      OPERATIONS.forEach((type, operations) ->
+          operations.forEach(denied ->
+              all.add(
+                  Sequence.of(
+                      "acls-but-" + type + "-" + denied,
+                      callingAll(apis, own -> own.allBut(type, denied))))));
     }
     return all;
   }
@@ -317,11 +315,10 @@ final class AclSequences {
   private String grant(List<AclCreation> some) {
     round.call("grant", new CreateAclsRequestData().setCreations(some));
     return some.stream()
-        .map(
-            acl ->
-                (acl.permissionType() == DENY ? "no " : "")
-                    + (ResourceType.fromCode(acl.resourceType()) + ":")
-                    + AclOperation.fromCode(acl.operation()))
+        .map(acl ->
+            (acl.permissionType() == DENY ? "no " : "")
+                + (ResourceType.fromCode(acl.resourceType()) + ":")
+                + AclOperation.fromCode(acl.operation()))
         .sorted()
         .toList()
         .toString();
@@ -331,16 +328,15 @@ final class AclSequences {
   private void keepDecisions(ApiKeys api, String circumstances) {
     Map<String, String> fields = round.answers().get(round.answers().size() - 1).fields();
     Map<String, String> kept = new TreeMap<>();
-    fields.forEach(
-        (path, value) -> {
-          if (value.endsWith("AUTHORIZATION_FAILED")
-              || (path.endsWith("uthorizedOperations") && !value.startsWith("-"))
-              || (LISTS.contains(api) && value.equals("a"))) {
-            kept.put(
-                LISTS.contains(api) ? path.replaceAll("\\d", "") : path,
-                value + " with " + circumstances);
-          }
-        });
+    fields.forEach((path, value) -> {
+      if (value.endsWith("AUTHORIZATION_FAILED")
+          || (path.endsWith("uthorizedOperations") && !value.startsWith("-"))
+          || (LISTS.contains(api) && value.equals("a"))) {
+        kept.put(
+            LISTS.contains(api) ? path.replaceAll("\\d", "") : path,
+            value + " with " + circumstances);
+      }
+    });
     fields.clear();
     fields.putAll(kept);
   }

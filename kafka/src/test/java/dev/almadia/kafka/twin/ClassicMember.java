@@ -89,19 +89,18 @@ final class ClassicMember {
 
   /** Waits until the group shows this member's pending join, and learns its id there. */
   void awaitAdmission(ClassicMember other) {
-    round.until(
-        () ->
-            round
-                .<DescribeGroupsResponseData>quiet(
-                    new DescribeGroupsRequestData().setGroups(List.of(group)))
-                .groups()
-                .get(0)
-                .members()
-                .stream()
-                .filter(member -> !member.memberId().equals(other.id))
-                .findAny()
-                .map(member -> id = member.memberId())
-                .isPresent());
+    round.until(() ->
+        round
+            .<DescribeGroupsResponseData>quiet(
+                new DescribeGroupsRequestData().setGroups(List.of(group)))
+            .groups()
+            .get(0)
+            .members()
+            .stream()
+            .filter(member -> !member.memberId().equals(other.id))
+            .findAny()
+            .map(member -> id = member.memberId())
+            .isPresent());
     round.alias(id, name);
   }
 

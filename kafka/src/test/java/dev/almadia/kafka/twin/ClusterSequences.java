@@ -119,11 +119,9 @@ final class ClusterSequences {
     if (step.equals("versions")) {
       Map<String, String> fields = round.answers().get(round.answers().size() - 1).fields();
       seen.apiKeys()
-          .forEach(
-              api ->
-                  fields.put(
-                      ApiKeys.forId(api.apiKey()).name,
-                      api.minVersion() + ".." + api.maxVersion()));
+          .forEach(api ->
+              fields.put(
+                  ApiKeys.forId(api.apiKey()).name, api.minVersion() + ".." + api.maxVersion()));
       seen.finalizedFeatures()
           .forEach(
               one -> fields.put(one.name(), one.minVersionLevel() + ".." + one.maxVersionLevel()));
@@ -264,13 +262,12 @@ final class ClusterSequences {
       round.use(0, cluster.raw(1));
       var request = new UnregisterBrokerRequestData().setBrokerId(4);
       // It is refused until the first broker has noticed the stop.
-      round.until(
-          () ->
-              round
-                      .<UnregisterBrokerResponseData>callOn(
-                          0, "unregister", request, round.version(ApiKeys.UNREGISTER_BROKER))
-                      .errorCode()
-                  == Errors.NONE.code());
+      round.until(() ->
+          round
+                  .<UnregisterBrokerResponseData>callOn(
+                      0, "unregister", request, round.version(ApiKeys.UNREGISTER_BROKER))
+                  .errorCode()
+              == Errors.NONE.code());
     } finally {
       MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
     }

@@ -218,10 +218,9 @@ final class ConfigSequences {
   /** A Kafka broker learns of a change after the controller has answered. */
   private void awaitSet(String key) {
     var request = new DescribeConfigsRequestData().setResources(List.of(asking(key)));
-    round.until(
-        () ->
-            round.<DescribeConfigsResponseData>quiet(request).results().get(0).configs().stream()
-                .anyMatch(one -> one.configSource() != ConfigSource.DEFAULT_CONFIG.id()));
+    round.until(() ->
+        round.<DescribeConfigsResponseData>quiet(request).results().get(0).configs().stream()
+            .anyMatch(one -> one.configSource() != ConfigSource.DEFAULT_CONFIG.id()));
   }
 
   /**

@@ -117,11 +117,10 @@ final class ConsumerMember {
     if (response.assignment() != null) {
       owned =
           response.assignment().topicPartitions().stream()
-              .map(
-                  topic ->
-                      new ConsumerGroupHeartbeatRequestData.TopicPartitions()
-                          .setTopicId(topic.topicId())
-                          .setPartitions(topic.partitions()))
+              .map(topic ->
+                  new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                      .setTopicId(topic.topicId())
+                      .setPartitions(topic.partitions()))
               .toList();
       response.assignment().topicPartitions().forEach(one -> one.partitions().sort(null));
     }

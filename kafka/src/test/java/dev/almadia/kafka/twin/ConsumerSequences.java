@@ -234,23 +234,22 @@ final class ConsumerSequences {
 
   /** Beats until each member owns that many partitions, and nothing more is planned. */
   private void settle(int partitions, ConsumerMember... members) {
-    round.until(
-        () -> {
-          boolean isAtRest = true;
-          for (ConsumerMember member : members) {
-            isAtRest &= member.isAtRest() && member.partitions().size() == partitions;
-          }
-          var described =
-              round
-                  .<ConsumerGroupDescribeResponseData>quiet(
-                      new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group.group())))
-                  .groups()
-                  .get(0);
-          return isAtRest
-              && described.assignmentEpoch() == described.groupEpoch()
-              && Stream.of(members).allMatch(member -> member.epoch() == described.groupEpoch())
-              && described.groupState().equals("Stable");
-        });
+    round.until(() -> {
+      boolean isAtRest = true;
+      for (ConsumerMember member : members) {
+        isAtRest &= member.isAtRest() && member.partitions().size() == partitions;
+      }
+      var described =
+          round
+              .<ConsumerGroupDescribeResponseData>quiet(
+                  new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group.group())))
+              .groups()
+              .get(0);
+      return isAtRest
+          && described.assignmentEpoch() == described.groupEpoch()
+          && Stream.of(members).allMatch(member -> member.epoch() == described.groupEpoch())
+          && described.groupState().equals("Stable");
+    });
   }
 
   /** Epochs are compared by their order to the group's. */

@@ -102,13 +102,12 @@ final class Differences {
 
   List<String> unlisted() {
     return unlisted.entrySet().stream()
-        .map(
-            one ->
-                one.getKey()
-                    + ", versions "
-                    + one.getValue().versions()
-                    + ":\n    "
-                    + one.getValue().example())
+        .map(one ->
+            one.getKey()
+                + ", versions "
+                + one.getValue().versions()
+                + ":\n    "
+                + one.getValue().example())
         .toList();
   }
 

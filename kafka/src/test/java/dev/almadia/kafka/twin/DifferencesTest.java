@@ -14,9 +14,8 @@ class DifferencesTest {
   private static List<Answer> answers(int epoch, long... producerIds) {
     Fields fields = new Fields("twin-1-");
     return Arrays.stream(producerIds)
-        .mapToObj(
-            id ->
-                new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) epoch))
+        .mapToObj(id ->
+            new InitProducerIdResponseData().setProducerId(id).setProducerEpoch((short) epoch))
         .map(one -> new Answer("init", ApiKeys.INIT_PRODUCER_ID, (short) 4, fields.of(one), true))
         .toList();
   }

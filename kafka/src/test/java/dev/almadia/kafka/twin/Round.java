@@ -285,11 +285,10 @@ final class Round implements AutoCloseable {
 
   private AbstractResponse exchange(int connection, ApiMessage request, int version) {
     AbstractResponse[] last = {null};
-    until(
-        () -> {
-          last[0] = read(send(connection, request, version));
-          return last[0] == null || Collections.disjoint(last[0].errorCounts().keySet(), PASSING);
-        });
+    until(() -> {
+      last[0] = read(send(connection, request, version));
+      return last[0] == null || Collections.disjoint(last[0].errorCounts().keySet(), PASSING);
+    });
     return last[0];
   }
 

@@ -55,10 +55,9 @@ final class ShareRequests {
             .setResourceName(group)
             .setConfigurationKeys(List.of(name));
     var describe = new DescribeConfigsRequestData().setResources(List.of(asked));
-    round.until(
-        () ->
-            round.<DescribeConfigsResponseData>quiet(describe).results().get(0).configs().stream()
-                .anyMatch(one -> value.equals(one.value())));
+    round.until(() ->
+        round.<DescribeConfigsResponseData>quiet(describe).results().get(0).configs().stream()
+            .anyMatch(one -> value.equals(one.value())));
   }
 
   /** Returns the member's epoch. Kafka assigns partitions only some heartbeats after the first. */
@@ -69,14 +68,12 @@ final class ShareRequests {
 
   /** Repeats a heartbeat until the member has so many topics, and returns its epoch. */
   int awaitAssignment(ShareGroupHeartbeatRequestData beat, int topics) {
-    round.until(
-        () -> {
-          ShareGroupHeartbeatResponseData answer = round.quiet(beat);
-          Errors.forCode(answer.errorCode()).maybeThrow();
-          beat.setMemberEpoch(answer.memberEpoch());
-          return answer.assignment() != null
-              && answer.assignment().topicPartitions().size() == topics;
-        });
+    round.until(() -> {
+      ShareGroupHeartbeatResponseData answer = round.quiet(beat);
+      Errors.forCode(answer.errorCode()).maybeThrow();
+      beat.setMemberEpoch(answer.memberEpoch());
+      return answer.assignment() != null && answer.assignment().topicPartitions().size() == topics;
+    });
     return beat.memberEpoch();
   }
 

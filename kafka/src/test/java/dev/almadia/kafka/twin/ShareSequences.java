@@ -159,14 +159,12 @@ final class ShareSequences {
     ShareFetchResponseData response = round.call(step, request);
     List<ShareFetchResponseData.ShareFetchableTopicResponse> topics =
         response.responses().stream().map(one -> one.duplicate()).toList();
-    topics.forEach(
-        one ->
-            one.partitions()
-                .removeIf(
-                    row ->
-                        row.errorCode() == 0
-                            && row.acknowledgeErrorCode() == 0
-                            && row.acquiredRecords().isEmpty()));
+    topics.forEach(one ->
+        one.partitions()
+            .removeIf(row ->
+                row.errorCode() == 0
+                    && row.acknowledgeErrorCode() == 0
+                    && row.acquiredRecords().isEmpty()));
     response.setResponses(
         new ShareFetchResponseData.ShareFetchableTopicResponseCollection(
             topics.stream().filter(one -> !one.partitions().isEmpty()).iterator()));
@@ -190,13 +188,12 @@ final class ShareSequences {
     ShareFetchResponseData response =
         round.call(step, member.fetch(epoch++, addedPartitions).setMaxWaitMs(5_000));
     noteDeliveries(response, deliveries);
-    round.until(
-        () -> {
-          if (deliveries.size() < records) {
-            noteDeliveries(round.quiet(member.fetch(epoch++).setMaxWaitMs(5_000)), deliveries);
-          }
-          return deliveries.size() >= records;
-        });
+    round.until(() -> {
+      if (deliveries.size() < records) {
+        noteDeliveries(round.quiet(member.fetch(epoch++).setMaxWaitMs(5_000)), deliveries);
+      }
+      return deliveries.size() >= records;
+    });
     lastFields().clear();
     lastFields().putAll(deliveries);
   }
@@ -264,11 +261,10 @@ final class ShareSequences {
   private void callSince(int earlierEpoch, String step, ApiMessage request) {
     round.call(step, request);
     lastFields()
-        .replaceAll(
-            (path, value) ->
-                path.endsWith("Epoch")
-                    ? "compares as " + Integer.compare(Integer.parseInt(value), earlierEpoch)
-                    : value);
+        .replaceAll((path, value) ->
+            path.endsWith("Epoch")
+                ? "compares as " + Integer.compare(Integer.parseInt(value), earlierEpoch)
+                : value);
   }
 
   private Map<String, String> lastFields() {

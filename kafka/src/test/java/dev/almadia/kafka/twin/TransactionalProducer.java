@@ -125,14 +125,13 @@ record TransactionalProducer(Round round, String name, long id, short epoch) {
 
   /** Kafka writes them after its answer. */
   void awaitMarkers() {
-    round.until(
-        () ->
-            !round
-                .<DescribeTransactionsResponseData>quiet(description())
-                .transactionStates()
-                .get(0)
-                .transactionState()
-                .startsWith("Prepare"));
+    round.until(() ->
+        !round
+            .<DescribeTransactionsResponseData>quiet(description())
+            .transactionStates()
+            .get(0)
+            .transactionState()
+            .startsWith("Prepare"));
   }
 
   void describe(String step) {

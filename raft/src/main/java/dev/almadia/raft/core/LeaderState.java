@@ -114,9 +114,8 @@ final class LeaderState {
         && (state.target == null || state.isTargetReached)
         && state.quorum.isQuorum(state.disks::works)
         && peers.stream()
-            .allMatch(
-                peer ->
-                    !state.disks.works(peer.replicaId())
-                        || (peer.isCalm(lastIndex) && peer.isActive(state.nowTick, withinTicks)));
+            .allMatch(peer ->
+                !state.disks.works(peer.replicaId())
+                    || (peer.isCalm(lastIndex) && peer.isActive(state.nowTick, withinTicks)));
   }
 }

@@ -7,6 +7,7 @@ import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.core.log.LogStart;
 import dev.almadia.raft.core.log.RestoredLog;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
@@ -423,7 +424,7 @@ public final class RaftCore {
               state.log.costAfter(peer.matchIndex()),
               peer.isFull()));
     }
-    return peers;
+    return Collections.unmodifiableList(peers);
   }
 
   @Override

@@ -69,10 +69,9 @@ final class Roles {
     beginCampaign();
     state.votes.record(state.selfId(), true);
     EntryId last = state.log.last();
-    forEachOtherVoter(
-        peer ->
-            state.out.sendNow.add(
-                new PreVoteRequest(state.selfId(), peer, state.term() + 1, last, false)));
+    forEachOtherVoter(peer ->
+        state.out.sendNow.add(
+            new PreVoteRequest(state.selfId(), peer, state.term() + 1, last, false)));
   }
 
   /**
@@ -88,10 +87,8 @@ final class Roles {
     state.voteFor(state.selfId());
     EntryId last = state.log.last();
     int self = state.selfId();
-    forEachOtherVoter(
-        peer ->
-            state.out.sendAfterPersist.add(
-                new VoteRequest(self, peer, state.term(), last, transfer)));
+    forEachOtherVoter(peer ->
+        state.out.sendAfterPersist.add(new VoteRequest(self, peer, state.term(), last, transfer)));
     state.out.sendAfterPersist.add(new VoteResponse(self, self, state.term(), true));
   }
 
@@ -155,12 +152,11 @@ final class Roles {
     // Whose connection is closed does not answer. Counting that as a no ends a campaign that cannot
     // be won any more at once, and not after a timeout.
     if (!state.lostPeers.isEmpty()) {
-      forEachOtherVoter(
-          peer -> {
-            if (state.lostPeers.contains(ReplicaId.broker(peer))) {
-              state.votes.record(peer, false);
-            }
-          });
+      forEachOtherVoter(peer -> {
+        if (state.lostPeers.contains(ReplicaId.broker(peer))) {
+          state.votes.record(peer, false);
+        }
+      });
     }
   }
 

@@ -77,7 +77,7 @@ final class EntryLoader {
   void header(
       long groupId, long index, Consumer<EntryHeader> answer, Consumer<StoreException> failed) {
     Page page = new Page(groupId, index, index, 0, Anchor.NONE);
-    boolean unused =
+    boolean _ =
         maybeStart(
             page,
             () -> {

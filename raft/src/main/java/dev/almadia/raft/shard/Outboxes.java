@@ -128,15 +128,14 @@ final class Outboxes {
   /** Sends everything; returns the number of frames that the links took. */
   int flush() {
     long before = sentFrames;
-    boxes.forEach(
-        (brokerId, box) -> {
-          if (!box.control.isEmpty() || !box.leaderships.isEmpty()) {
-            flushControl(brokerId, box);
-          }
-          if (!box.data.isEmpty()) {
-            flushData(brokerId, box.data);
-          }
-        });
+    boxes.forEach((brokerId, box) -> {
+      if (!box.control.isEmpty() || !box.leaderships.isEmpty()) {
+        flushControl(brokerId, box);
+      }
+      if (!box.data.isEmpty()) {
+        flushData(brokerId, box.data);
+      }
+    });
     return (int) (sentFrames - before);
   }
 

@@ -154,6 +154,7 @@ final class PersistRound {
     return parts.containsKey(groupId);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private Part part(RoundOwner owner) {
     Part part = parts.computeIfAbsent(owner.groupId(), id -> new Part(owner));
     Invariant.check(part.owner == owner, "two lives of a group in one round: {}", owner.groupId());

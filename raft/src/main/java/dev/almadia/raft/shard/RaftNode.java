@@ -301,10 +301,8 @@ public final class RaftNode implements RaftGroups, PeerInbox {
     return view != null
         && view.appliedIndex() < view.commitIndex()
         && views.damage().of(groupId).stream()
-            .anyMatch(
-                range ->
-                    range.toIndex() > view.appliedIndex()
-                        && range.fromIndex() <= view.commitIndex());
+            .anyMatch(range ->
+                range.toIndex() > view.appliedIndex() && range.fromIndex() <= view.commitIndex());
   }
 
   @Override
@@ -393,11 +391,10 @@ public final class RaftNode implements RaftGroups, PeerInbox {
       waitingNews.addAndGet(own.size());
       owner
           .mailbox()
-          .post(
-              shard -> {
-                waitingNews.addAndGet(-own.size());
-                own.forEach(news -> shard.hear(news, fromBroker));
-              });
+          .post(shard -> {
+            waitingNews.addAndGet(-own.size());
+            own.forEach(news -> shard.hear(news, fromBroker));
+          });
     }
   }
 

@@ -331,7 +331,7 @@ public final class RaftShard implements RaftAgent {
    * only slows the next start.
    */
   private void handOverLast() {
-    int unused = context.rounds.maybeHandOver();
+    int _ = context.rounds.maybeHandOver();
   }
 
   void open(GroupSpec spec, @Nullable RestoredGroup restored) {

@@ -174,13 +174,12 @@ final class SlotLoads {
     return loader.load(
         page,
         loaded ->
-            context.mailbox.post(
-                shard -> {
-                  loader.release(page);
-                  if (!slot.isClosed()) {
-                    arrived(loaded, answer);
-                  }
-                }));
+            context.mailbox.post(shard -> {
+              loader.release(page);
+              if (!slot.isClosed()) {
+                arrived(loaded, answer);
+              }
+            }));
   }
 
   private void arrived(EntryLoader.Loaded loaded, Consumer<EntryLoader.Loaded> answer) {
@@ -211,11 +210,10 @@ final class SlotLoads {
     List<Damage> damage = context.parts.views().damage().of(slot.groupId());
     return !damage.isEmpty()
         && slot.peers().stream()
-            .anyMatch(
-                peer ->
-                    peer.replicaId() == replicaId
-                        && peer.matchIndex()
-                            < Math.min(slot.lastIndex(), damage.get(damage.size() - 1).toIndex()));
+            .anyMatch(peer ->
+                peer.replicaId() == replicaId
+                    && peer.matchIndex()
+                        < Math.min(slot.lastIndex(), damage.get(damage.size() - 1).toIndex()));
   }
 
   /** Entries that leave the log are no longer damaged. */

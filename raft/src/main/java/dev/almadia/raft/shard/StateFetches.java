@@ -68,16 +68,15 @@ final class StateFetches {
 
   private void ask(GroupSlot slot, Fetch fetch) {
     fetch.isWaiting = true;
-    var unused =
+    var _ =
         source
             .read(
                 ReplicaId.broker(fetch.reset.from()),
                 slot.groupId(),
                 fetch.name,
                 fetch.state.position())
-            .whenComplete(
-                (piece, failure) ->
-                    mailbox.post(shard -> take(slot, fetch, piece, shard.turnNanos())));
+            .whenComplete((piece, failure) ->
+                mailbox.post(shard -> take(slot, fetch, piece, shard.turnNanos())));
   }
 
   private void take(GroupSlot slot, Fetch fetch, @Nullable ByteBuffer piece, long nowNanos) {

@@ -120,11 +120,10 @@ public interface LogStore extends AutoCloseable {
   default List<Entry> read(
       long groupId, long fromIndex, long toIndex, long maxBytes, ReadBuffers buffers) {
     return read(groupId, fromIndex, toIndex, maxBytes).stream()
-        .map(
-            entry ->
-                new Entry(
-                    entry.header(),
-                    buffers.take(entry.payload().length).slice().put(entry.payload()).flip()))
+        .map(entry ->
+            new Entry(
+                entry.header(),
+                buffers.take(entry.payload().length).slice().put(entry.payload()).flip()))
         .toList();
   }
 

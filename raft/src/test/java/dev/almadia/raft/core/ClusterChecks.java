@@ -118,15 +118,14 @@ final class ClusterChecks {
 
   /** Everything acknowledged is on every member's disk. */
   void finish(Collection<TestCluster.Node> members) {
-    acknowledged.forEach(
-        (index, id) -> {
-          check(
-              index <= committed.size() && committed.get((int) (index - 1)).id().equals(id),
-              "acknowledged " + id + " is lost");
-          for (TestCluster.Node member : members) {
-            check(member.disk.holds(id), "acknowledged " + id + " is not on " + member.id);
-          }
-        });
+    acknowledged.forEach((index, id) -> {
+      check(
+          index <= committed.size() && committed.get((int) (index - 1)).id().equals(id),
+          "acknowledged " + id + " is lost");
+      for (TestCluster.Node member : members) {
+        check(member.disk.holds(id), "acknowledged " + id + " is not on " + member.id);
+      }
+    });
     long offset = 0;
     for (Entry entry : committed) {
       check(entry.isIntact(TestCluster.GROUP), "damaged " + entry);

@@ -117,11 +117,9 @@ class RaftCoreTest {
     Entry first = entry(1, 1, 1);
     receive(follower, new Message.AppendRequest(2, 1, 1, EntryId.ZERO, 0, 0, List.of(first)));
 
-    assertThatThrownBy(
-            () ->
-                receive(
-                    follower,
-                    new Message.AppendRequest(2, 1, 1, new EntryId(1, 1), 7, 0, List.of())))
+    assertThatThrownBy(() ->
+            receive(
+                follower, new Message.AppendRequest(2, 1, 1, new EntryId(1, 1), 7, 0, List.of())))
         .isInstanceOf(InvariantViolation.class)
         .hasMessageContaining("offset after 1 is 1 here, 7 at the leader");
   }

@@ -423,16 +423,15 @@ final class TestCluster {
       node.checks.committed(node.id, entry);
       node.commitIndex = index;
     }
-    node.proposed.removeIf(
-        id -> {
-          if (id.index() > node.commitIndex) {
-            return false;
-          }
-          if (node.handedOut(id.index()).id().equals(id)) {
-            node.checks.acknowledged(id);
-          }
-          return true;
-        });
+    node.proposed.removeIf(id -> {
+      if (id.index() > node.commitIndex) {
+        return false;
+      }
+      if (node.handedOut(id.index()).id().equals(id)) {
+        node.checks.acknowledged(id);
+      }
+      return true;
+    });
   }
 
   /** What a replica thinks to be on its disk is there, and is the same (bug classes 9 and 10). */

@@ -283,10 +283,9 @@ final class Transcript {
 
   private boolean isCut(Message message) {
     return cuts.stream()
-        .anyMatch(
-            cut ->
-                (cut[0] == message.from() && cut[1] == message.to())
-                    || (cut[1] == message.from() && cut[0] == message.to()));
+        .anyMatch(cut ->
+            (cut[0] == message.from() && cut[1] == message.to())
+                || (cut[1] == message.from() && cut[0] == message.to()));
   }
 
   private static boolean isOn(Message message, String[] words) {

@@ -81,11 +81,10 @@ final class PureCode extends ArchCondition<JavaClass> {
     }
     owner.getMethods().stream()
         .filter(method -> method.getModifiers().contains(JavaModifier.SYNCHRONIZED))
-        .forEach(
-            method ->
-                events.add(
-                    SimpleConditionEvent.violated(
-                        owner, method.getDescription() + " is synchronized")));
+        .forEach(method ->
+            events.add(
+                SimpleConditionEvent.violated(
+                    owner, method.getDescription() + " is synchronized")));
   }
 
   private boolean isAllowed(JavaClass type) {

@@ -75,11 +75,10 @@ class LogWriterTest {
   @Test
   void aWaitLastsFromTheSubmissionToTheEndOfTheWrite() {
     List<Long> waits = new ArrayList<>();
-    store.watch(
-        round -> {
-          time.advanceMillis(3);
-          waits.add(writer.waitNanos());
-        });
+    store.watch(round -> {
+      time.advanceMillis(3);
+      waits.add(writer.waitNanos());
+    });
     writer.submit(round(1, true, "one"));
     time.advanceMillis(2);
     waits.add(writer.waitNanos());

@@ -75,12 +75,11 @@ class ThreadsTest {
     List<Thread> clients = new ArrayList<>();
     for (int client = 0; client < 4; client++) {
       Thread thread =
-          new Thread(
-              () -> {
-                for (int i = 0; i < 20_000; i++) {
-                  propose(1);
-                }
-              });
+          new Thread(() -> {
+            for (int i = 0; i < 20_000; i++) {
+              propose(1);
+            }
+          });
       clients.add(thread);
       thread.start();
     }

@@ -360,16 +360,15 @@ public final class MemoryLogStore implements LogStore {
   @Override
   public List<RestoredGroup> restore() {
     List<RestoredGroup> groups = new ArrayList<>();
-    seen.forEach(
-        (groupId, stored) -> {
-          String damage = damaged.get(groupId);
-          if (!stored.destroyed) {
-            groups.add(
-                damage == null
-                    ? new RestoredGroup(groupId, log(stored))
-                    : new RestoredGroup(groupId, damage, stored.replica.selfId()));
-          }
-        });
+    seen.forEach((groupId, stored) -> {
+      String damage = damaged.get(groupId);
+      if (!stored.destroyed) {
+        groups.add(
+            damage == null
+                ? new RestoredGroup(groupId, log(stored))
+                : new RestoredGroup(groupId, damage, stored.replica.selfId()));
+      }
+    });
     return groups;
   }
 

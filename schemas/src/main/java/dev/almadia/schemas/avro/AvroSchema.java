@@ -123,9 +123,8 @@ public final class AvroSchema implements ParsedSchema {
   @Override
   public Optional<String> misreadsPlain(ParsedSchema older) {
     return Layouts.firstChange(((AvroSchema) older).root, root)
-        .map(
-            change ->
-                change + ". Add only top-level fields, symbols and branches, each at the end");
+        .map(change ->
+            change + ". Add only top-level fields, symbols and branches, each at the end");
   }
 
   @Override

@@ -13,7 +13,7 @@ record FreeDecimal() implements Logical.OfBytes {
 
   @Override
   public void check(byte[] bytes, int offset, int length) throws Misfit {
-    BigDecimal unused = read(bytes, offset, length);
+    BigDecimal _ = read(bytes, offset, length);
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.SchemaLimits;
 import dev.almadia.schemas.Strictness;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -290,7 +291,7 @@ final class SchemaParser {
       heapBytes += 50;
       aliases.add(alias.text());
     }
-    return aliases;
+    return Collections.unmodifiableSet(aliases);
   }
 
   private Type withProperties(Type type, Map<String, Json> members) {

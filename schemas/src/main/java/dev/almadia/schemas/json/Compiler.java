@@ -41,11 +41,10 @@ final class Compiler {
     check(json, Objects.requireNonNull(root.resource));
     String base = Objects.requireNonNull(root.resource).address;
     source.references.putAll(references);
-    references.forEach(
-        (name, target) -> {
-          source.references.putIfAbsent(Uris.resolve(base, name, steps), target);
-          source.references.putIfAbsent(Uris.resolve("", name, steps), target);
-        });
+    references.forEach((name, target) -> {
+      source.references.putIfAbsent(Uris.resolve(base, name, steps), target);
+      source.references.putIfAbsent(Uris.resolve("", name, steps), target);
+    });
     for (int i = 0; i < found.size(); i++) {
       Node node = node(found.get(i));
       node.rules = new Keywords(this, node, found.get(i), steps).rules();

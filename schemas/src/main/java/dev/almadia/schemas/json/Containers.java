@@ -103,12 +103,11 @@ final class Containers {
     List<Node> nodes = new ArrayList<>(own == null ? List.of() : List.of(own));
     reader
         .patterns()
-        .forEach(
-            (pattern, node) -> {
-              if (!inclusion.isCertain(node, unnamed(reader, writer, pattern, true))) {
-                nodes.add(node);
-              }
-            });
+        .forEach((pattern, node) -> {
+          if (!inclusion.isCertain(node, unnamed(reader, writer, pattern, true))) {
+            nodes.add(node);
+          }
+        });
     return nodes;
   }
 
@@ -226,12 +225,11 @@ final class Containers {
     Rule allowed = new Rule.Also(reader.node());
     return names != null
         && names.stream()
-            .allMatch(
-                name -> {
-                  tools.steps.take(20L + 2L * name.length());
-                  Json text = new Json(TextNode.valueOf(name));
-                  return tools.emptiness.accepts(allowed, text, false);
-                });
+            .allMatch(name -> {
+              tools.steps.take(20L + 2L * name.length());
+              Json text = new Json(TextNode.valueOf(name));
+              return tools.emptiness.accepts(allowed, text, false);
+            });
   }
 
   private List<Conflict> items(Rule.Items reader, Facts writer, Path path) {

@@ -77,31 +77,30 @@ record Failure(Rule rule, NodePath path, String detail) {
   }
 
   private String problem() {
-    if (rule instanceof Rule.Type type) {
-      return type.types() == 0
-          ? "the schema does not allow it"
-          : "expected " + Types.describe(type.types());
-    } else if (rule instanceof Rule.Values values) {
-      String choice = values.values().size() == 1 ? "" : "one of ";
-      return values.values().isEmpty()
-          ? "the schema does not allow it"
-          : "expected " + choice + Words.some(values.values().keySet());
-    } else if (rule instanceof Rule.Bound bound) {
-      return "expected " + bound.describe();
-    } else if (rule instanceof Rule.MultipleOf multiple) {
-      return "expected " + multiple.describe();
-    } else if (rule instanceof Rule.Size size) {
-      return "expected " + size.describe();
-    } else if (rule instanceof Rule.Matches matches) {
-      return "expected a string that matches " + Words.quoted(matches.pattern().text());
-    } else if (rule instanceof Rule.Required) {
-      return "the required property is missing";
-    } else if (rule instanceof Rule.Contains contains) {
-      String most = contains.max() == Long.MAX_VALUE ? "" : " and at most " + contains.max();
-      return "expected at least " + contains.min() + most + " of its items to match 'contains'";
-    } else if (rule instanceof Rule.Choice choice) {
-      return "it matches " + detail + " of the alternatives of " + choice.keyword();
-    }
-    return detail;
+    return switch (rule) {
+      case Rule.Type type ->
+          type.types() == 0
+              ? "the schema does not allow it"
+              : "expected " + Types.describe(type.types());
+      case Rule.Values values -> {
+        String choice = values.values().size() == 1 ? "" : "one of ";
+        yield values.values().isEmpty()
+            ? "the schema does not allow it"
+            : "expected " + choice + Words.some(values.values().keySet());
+      }
+      case Rule.Bound bound -> "expected " + bound.describe();
+      case Rule.MultipleOf multiple -> "expected " + multiple.describe();
+      case Rule.Size size -> "expected " + size.describe();
+      case Rule.Matches matches ->
+          "expected a string that matches " + Words.quoted(matches.pattern().text());
+      case Rule.Required _ -> "the required property is missing";
+      case Rule.Contains contains -> {
+        String most = contains.max() == Long.MAX_VALUE ? "" : " and at most " + contains.max();
+        yield "expected at least " + contains.min() + most + " of its items to match 'contains'";
+      }
+      case Rule.Choice choice ->
+          "it matches " + detail + " of the alternatives of " + choice.keyword();
+      default -> detail;
+    };
   }
 }

@@ -59,7 +59,7 @@ final class FieldTypes {
   /** The search for any property passes the names of all. */
   static List<String> names(Node root) throws MismatchException {
     FieldTypes search = new FieldTypes();
-    int unused = search.run(root, "");
+    int _ = search.run(root, "");
     return List.copyOf(search.names);
   }
 

@@ -186,40 +186,37 @@ final class Inclusion {
   }
 
   private List<Conflict> derive(Rule rule, Facts writer, Path path) {
-    if (rule instanceof Rule.Type type) {
-      return types(type.types(), writer.types, path);
-    } else if (rule instanceof Rule.Values values) {
-      return demand(false, path, () -> "one of " + Words.some(values.values().keySet()));
-    } else if (rule instanceof Rule.Bound bound) {
-      return demand(writer.isWithin(bound), path, bound::describe);
-    } else if (rule instanceof Rule.MultipleOf multiple) {
-      boolean holds =
-          ((writer.types & Types.FRACTION) == 0 && multiple.allows(BigDecimal.ONE, tools.steps))
-              || writer.all(Rule.MultipleOf.class).stream()
-                  .anyMatch(known -> multiple.allows(known.factor(), tools.steps));
-      return demand(holds, path, multiple::describe);
-    } else if (rule instanceof Rule.Size size) {
-      return demand(size.allows(writer.size(size.subject(), size.isUpper())), path, size::describe);
-    } else if (rule instanceof Rule.Matches matches) {
-      return demand(false, path, () -> "the pattern " + Words.quoted(matches.pattern().text()));
-    } else if (rule instanceof Rule.Choice choice) {
-      return choice(choice, writer, path);
-    } else if (rule instanceof Rule.Not not) {
-      return exact.excludes(writer, not.node())
-          ? List.of()
-          : conflict(path, () -> "the writer may write what the reader's 'not' forbids");
-    } else if (rule instanceof Rule.If test) {
-      return conditional(test, writer, path);
-    } else if (rule instanceof Rule.Unevaluated rest) {
-      return covers(tools.approximations.stricter(rest), writer, path);
-    } else if (rule instanceof Rule.IsSchema meta) {
-      return demand(false, path, () -> "a schema of draft " + meta.draft().label);
-    } else if (rule instanceof Rule.Unresolved unresolved) {
-      return demand(false, path, () -> "the unknown " + Words.quoted(unresolved.address()));
-    } else if (rule instanceof Rule.Dynamic) {
-      return conflict(path, () -> "a dynamic reference with several targets cannot be compared");
-    }
-    return containers.derive(rule, writer, path);
+    return switch (rule) {
+      case Rule.Type type -> types(type.types(), writer.types, path);
+      case Rule.Values values ->
+          demand(false, path, () -> "one of " + Words.some(values.values().keySet()));
+      case Rule.Bound bound -> demand(writer.isWithin(bound), path, bound::describe);
+      case Rule.MultipleOf multiple -> {
+        boolean holds =
+            ((writer.types & Types.FRACTION) == 0 && multiple.allows(BigDecimal.ONE, tools.steps))
+                || writer.all(Rule.MultipleOf.class).stream()
+                    .anyMatch(known -> multiple.allows(known.factor(), tools.steps));
+        yield demand(holds, path, multiple::describe);
+      }
+      case Rule.Size size ->
+          demand(size.allows(writer.size(size.subject(), size.isUpper())), path, size::describe);
+      case Rule.Matches matches ->
+          demand(false, path, () -> "the pattern " + Words.quoted(matches.pattern().text()));
+      case Rule.Choice choice -> choice(choice, writer, path);
+      case Rule.Not not ->
+          exact.excludes(writer, not.node())
+              ? List.of()
+              : conflict(path, () -> "the writer may write what the reader's 'not' forbids");
+      case Rule.If test -> conditional(test, writer, path);
+      case Rule.Unevaluated rest -> covers(tools.approximations.stricter(rest), writer, path);
+      case Rule.IsSchema meta ->
+          demand(false, path, () -> "a schema of draft " + meta.draft().label);
+      case Rule.Unresolved unresolved ->
+          demand(false, path, () -> "the unknown " + Words.quoted(unresolved.address()));
+      case Rule.Dynamic _ ->
+          conflict(path, () -> "a dynamic reference with several targets cannot be compared");
+      default -> containers.derive(rule, writer, path);
+    };
   }
 
   static List<Conflict> demand(boolean holds, Path path, Supplier<String> what) {

@@ -53,25 +53,21 @@ final class Translation {
 
   /** The library's keyword that reports the rule's failure. */
   static String keyword(Rule rule) {
-    if (rule instanceof Rule.Bound bound) {
-      return (bound.isExclusive() ? "exclusiveM" : "m") + (bound.isUpper() ? "aximum" : "inimum");
-    } else if (rule instanceof Rule.Size size) {
-      String many = size.subject() == Types.ARRAY ? "Items" : "Properties";
-      return (size.isUpper() ? "max" : "min") + (size.subject() == Types.STRING ? "Length" : many);
-    } else if (rule instanceof Rule.Choice choice) {
-      return choice.keyword();
-    } else if (rule instanceof Rule.Type type) {
-      return type.types() == 0 ? OWN : "type";
-    } else if (rule instanceof Rule.Matches) {
-      return "pattern";
-    } else if (rule instanceof Rule.Required) {
-      return "required";
-    } else if (rule instanceof Rule.Contains) {
-      return "contains";
-    } else if (rule instanceof Rule.Names) {
-      return "propertyNames";
-    }
-    return rule instanceof Rule.Not ? "not" : OWN;
+    return switch (rule) {
+      case Rule.Bound bound ->
+          (bound.isExclusive() ? "exclusiveM" : "m") + (bound.isUpper() ? "aximum" : "inimum");
+      case Rule.Size size -> {
+        String many = size.subject() == Types.ARRAY ? "Items" : "Properties";
+        yield (size.isUpper() ? "max" : "min") + (size.subject() == Types.STRING ? "Length" : many);
+      }
+      case Rule.Choice choice -> choice.keyword();
+      case Rule.Type type -> type.types() == 0 ? OWN : "type";
+      case Rule.Matches _ -> "pattern";
+      case Rule.Required _ -> "required";
+      case Rule.Contains _ -> "contains";
+      case Rule.Names _ -> "propertyNames";
+      default -> rule instanceof Rule.Not ? "not" : OWN;
+    };
   }
 
   private static ObjectNode keywords(Node node) {
@@ -92,58 +88,57 @@ final class Translation {
   private static ObjectNode keywords(Rule rule) {
     ObjectNode schema = NODES.objectNode();
     String keyword = keyword(rule);
-    if (rule instanceof Rule.Type type && type.types() != 0) {
-      List.of(Types.describe(type.types()).split(" or ")).forEach(schema.putArray(keyword)::add);
-    } else if (rule instanceof Rule.Bound bound) {
-      schema.set(keyword, DecimalNode.valueOf(bound.limit()));
-    } else if (rule instanceof Rule.Size size) {
-      schema.put(keyword, count(size.limit()));
-    } else if (rule instanceof Rule.Matches matches) {
-      schema.put(keyword, matches.pattern().text());
-    } else if (rule instanceof Rule.Required required) {
-      required.names().forEach(schema.putArray(keyword)::add);
-    } else if (rule instanceof Rule.Choice) {
-      schema.set(keyword, links(rule.nodes()));
-    } else if (rule instanceof Rule.Names || rule instanceof Rule.Not) {
-      schema.set(keyword, link(rule.nodes().get(0)));
-    } else if (rule instanceof Rule.If test) {
-      schema.set("if", link(test.condition()));
-      schema.set("then", link(test.then()));
-      schema.set("else", link(test.otherwise()));
-    } else if (rule instanceof Rule.Dependent dependent) {
-      schema.putObject("dependentSchemas").set(dependent.name(), link(dependent.node()));
-    } else if (rule instanceof Rule.Unevaluated rest) {
-      String what = rest.subject() == Types.ARRAY ? "Items" : "Properties";
-      schema.set("unevaluated" + what, link(rest.node()));
-    } else if (rule instanceof Rule.Contains contains) {
-      // Before 2020-12 it evaluates nothing, and a double negation forgets what it evaluated.
-      ObjectNode inner = contains.evaluates() ? schema : schema.putObject("not").putObject("not");
-      // The library takes crossed limits for a fault of the schema. No array has this many items.
-      boolean isCrossed = contains.min() > contains.max();
-      inner.put("minContains", count(isCrossed ? Long.MAX_VALUE : contains.min()));
-      inner.put("maxContains", count(isCrossed ? Long.MAX_VALUE : contains.max()));
-      inner.set(keyword, link(contains.node()));
-    } else if (rule instanceof Rule.Items items) {
-      if (!items.prefix().isEmpty()) {
-        schema.set("prefixItems", links(items.prefix()));
+    switch (rule) {
+      case Rule.Type type when type.types() != 0 ->
+          List.of(Types.describe(type.types()).split(" or "))
+              .forEach(schema.putArray(keyword)::add);
+      case Rule.Bound bound -> schema.set(keyword, DecimalNode.valueOf(bound.limit()));
+      case Rule.Size size -> schema.put(keyword, count(size.limit()));
+      case Rule.Matches matches -> schema.put(keyword, matches.pattern().text());
+      case Rule.Required required -> required.names().forEach(schema.putArray(keyword)::add);
+      case Rule.Choice _ -> schema.set(keyword, links(rule.nodes()));
+      case Rule.Names _, Rule.Not _ -> schema.set(keyword, link(rule.nodes().get(0)));
+      case Rule.If test -> {
+        schema.set("if", link(test.condition()));
+        schema.set("then", link(test.then()));
+        schema.set("else", link(test.otherwise()));
       }
-      if (items.rest() != null) {
-        schema.set("items", link(items.rest()));
+      case Rule.Dependent dependent ->
+          schema.putObject("dependentSchemas").set(dependent.name(), link(dependent.node()));
+      case Rule.Unevaluated rest -> {
+        String what = rest.subject() == Types.ARRAY ? "Items" : "Properties";
+        schema.set("unevaluated" + what, link(rest.node()));
       }
-    } else if (rule instanceof Rule.Properties properties) {
-      properties
-          .named()
-          .forEach((name, node) -> schema.withObjectProperty("properties").set(name, link(node)));
-      properties
-          .patterns()
-          .forEach(
-              (pattern, node) ->
-                  schema.withObjectProperty("patternProperties").set(pattern.text(), link(node)));
-      if (properties.others() != null) {
-        schema.set("additionalProperties", link(properties.others()));
+      case Rule.Contains contains -> {
+        // Before 2020-12 it evaluates nothing, and a double negation forgets what it evaluated.
+        ObjectNode inner = contains.evaluates() ? schema : schema.putObject("not").putObject("not");
+        // The library takes crossed limits for a fault of the schema. No array has this many items.
+        boolean isCrossed = contains.min() > contains.max();
+        inner.put("minContains", count(isCrossed ? Long.MAX_VALUE : contains.min()));
+        inner.put("maxContains", count(isCrossed ? Long.MAX_VALUE : contains.max()));
+        inner.set(keyword, link(contains.node()));
       }
-    } else {
-      schema.putPOJO(OWN, new Unprinted(rule));
+      case Rule.Items items -> {
+        if (!items.prefix().isEmpty()) {
+          schema.set("prefixItems", links(items.prefix()));
+        }
+        if (items.rest() != null) {
+          schema.set("items", link(items.rest()));
+        }
+      }
+      case Rule.Properties properties -> {
+        properties
+            .named()
+            .forEach((name, node) -> schema.withObjectProperty("properties").set(name, link(node)));
+        properties
+            .patterns()
+            .forEach((pattern, node) ->
+                schema.withObjectProperty("patternProperties").set(pattern.text(), link(node)));
+        if (properties.others() != null) {
+          schema.set("additionalProperties", link(properties.others()));
+        }
+      }
+      default -> schema.putPOJO(OWN, new Unprinted(rule));
     }
     return schema;
   }
@@ -165,11 +160,10 @@ final class Translation {
     SchemaRegistryConfig config =
         SchemaRegistryConfig.builder()
             .locale(Locale.ENGLISH)
-            .regularExpressionFactory(
-                text -> {
-                  Regex regex = new Regex(text);
-                  return input -> regex.finds(input, Validator.currentSteps());
-                })
+            .regularExpressionFactory(text -> {
+              Regex regex = new Regex(text);
+              return input -> regex.finds(input, Validator.currentSteps());
+            })
             .build();
     SchemaContext context =
         new SchemaContext(

@@ -207,18 +207,14 @@ final class Validator {
 
   private static long cost(Rule rule, JsonNode value) {
     long length = Json.length(value);
-    if (rule instanceof Rule.Bound bound) {
-      return 20 + 8 * (length + bound.limit().precision());
-    } else if (rule instanceof Rule.Type) {
-      return value.isBigDecimal() ? 10 * length : 0;
-    } else if (rule instanceof Rule.Size) {
-      return value.isTextual() ? length / 8 : 0;
-    } else if (rule instanceof Rule.Required required) {
-      return 2L * required.names().size();
-    } else if (rule instanceof Rule.Properties properties) {
-      return 2L * properties.named().size() + 4 * length;
-    }
-    return rule instanceof Rule.Names || rule instanceof Rule.Contains ? 20 * length : 0;
+    return switch (rule) {
+      case Rule.Bound bound -> 20 + 8 * (length + bound.limit().precision());
+      case Rule.Type _ -> value.isBigDecimal() ? 10 * length : 0;
+      case Rule.Size _ -> value.isTextual() ? length / 8 : 0;
+      case Rule.Required required -> 2L * required.names().size();
+      case Rule.Properties properties -> 2L * properties.named().size() + 4 * length;
+      default -> rule instanceof Rule.Names || rule instanceof Rule.Contains ? 20 * length : 0;
+    };
   }
 
   private @Nullable Failure leaf(Rule rule, JsonNode value, NodePath path) {

@@ -58,16 +58,15 @@ final class Compatibility {
       return;
     }
     declared(reader, writer.topMessages);
-    writer.extensionsByNumber.forEach(
-        (extendee, written) -> {
-          Map<Integer, Field> read = reader.extensionsByNumber.getOrDefault(extendee, Map.of());
-          for (Field field : written.values()) {
-            Field other = read.get(field.number);
-            if (other != null) {
-              types(other, field, Source.shorten(extendee));
-            }
-          }
-        });
+    writer.extensionsByNumber.forEach((extendee, written) -> {
+      Map<Integer, Field> read = reader.extensionsByNumber.getOrDefault(extendee, Map.of());
+      for (Field field : written.values()) {
+        Field other = read.get(field.number);
+        if (other != null) {
+          types(other, field, Source.shorten(extendee));
+        }
+      }
+    });
     while (!queue.isEmpty() && conflicts.size() < SchemaLimits.FINDINGS) {
       Pair next = queue.remove();
       steps += next.reader().fields.length + next.writer().fields.length;
@@ -185,16 +184,15 @@ final class Compatibility {
       return;
     }
     steps += writer.names.size();
-    writer.names.forEach(
-        (number, name) -> {
-          if (!reader.names.containsKey(number) && warnings.size() < SchemaLimits.FINDINGS) {
-            warn(
-                Source.shorten(reader.fullName),
-                "the reader's closed enum lacks the writer's value "
-                    + Source.quote(name)
-                    + ", and drops it");
-          }
-        });
+    writer.names.forEach((number, name) -> {
+      if (!reader.names.containsKey(number) && warnings.size() < SchemaLimits.FINDINGS) {
+        warn(
+            Source.shorten(reader.fullName),
+            "the reader's closed enum lacks the writer's value "
+                + Source.quote(name)
+                + ", and drops it");
+      }
+    });
   }
 
   /** One type for all that a reader can take for each other. */

@@ -110,7 +110,7 @@ final class Identity {
           field(field);
           if (Parts.isInOneof(field)) {
             oneofs
-                .computeIfAbsent(field.getOneofIndex(), unused -> new ArrayList<>())
+                .computeIfAbsent(field.getOneofIndex(), _ -> new ArrayList<>())
                 .add(field.getNumber());
           }
         });
@@ -192,11 +192,10 @@ final class Identity {
     put(ranges.joined().size());
     ranges
         .joined()
-        .forEach(
-            (first, last) -> {
-              put(first);
-              put(last);
-            });
+        .forEach((first, last) -> {
+          put(first);
+          put(last);
+        });
     putSet(names);
   }
 

@@ -238,6 +238,7 @@ final class Linker {
     byNode.put(declared, element);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private void take(Object declared, Scope scope, String name, Object member)
       throws InvalidSchemaException {
     if (!Lexer.isWord(name) && (source.isStrict || !Lexer.isLooseWord(name))) {
@@ -290,7 +291,7 @@ final class Linker {
       field.extendee = extendee;
       declared.setExtendee(absolute(extendee.fullName));
       Map<Integer, Field> siblings =
-          file.extensionsByNumber.computeIfAbsent(extendee.fullName, unused -> new TreeMap<>());
+          file.extensionsByNumber.computeIfAbsent(extendee.fullName, _ -> new TreeMap<>());
       if (siblings.putIfAbsent(field.number, field) != null) {
         throw source.error(declared, "two extensions have the number " + field.number);
       }

@@ -63,10 +63,8 @@ final class MessageIndexes {
             .flatMap(count -> Stream.ofNullable(follow(file, indexes, count)))
             .filter(type -> !type.isMapEntry)
             .distinct()
-            .map(
-                type ->
-                    new Reading(
-                        type.fullName, record.bytes(), indexesOf(file, type, Count.DESCRIPTOR)))
+            .map(type ->
+                new Reading(type.fullName, record.bytes(), indexesOf(file, type, Count.DESCRIPTOR)))
             .toList();
     if (readings.isEmpty()) {
       throw unknown(indexes);

@@ -9,6 +9,7 @@ import com.google.protobuf.Message;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.SchemaLimits;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 
@@ -60,7 +61,7 @@ final class OptionPrinter {
       throw new InvalidSchemaException(
           "the descriptor has an option that its imports do not declare: " + e.getMessage());
     }
-    return lines;
+    return Collections.unmodifiableList(lines);
   }
 
   /** The usual spelling is one option for each feature. Identities hash that of an implicit one. */

@@ -97,14 +97,14 @@ final class OptionReader {
     for (Lexer in = new Lexer(source, option.start()); in.start() < option.end(); in.next()) {
       tokens.append(in.token()).append(' ');
     }
-    unread.computeIfAbsent(node, unused -> new ArrayList<>()).add(tokens.toString());
+    unread.computeIfAbsent(node, _ -> new ArrayList<>()).add(tokens.toString());
     if (isImplicit && maybeRead(option, ImplicitOptions.SCOPE, root(node, implicit))) {
       implicitTokens.add(tokens.toString());
     }
   }
 
   private static OptionValue root(Message.Builder node, IdentityHashMap<Object, OptionValue> all) {
-    return all.computeIfAbsent(node, unused -> new OptionValue(optionsType(node)));
+    return all.computeIfAbsent(node, _ -> new OptionValue(optionsType(node)));
   }
 
   private boolean maybeRead(Source.Option option, Scope scope, OptionValue root)

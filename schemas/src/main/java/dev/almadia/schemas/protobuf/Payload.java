@@ -151,7 +151,7 @@ final class Payload {
       }
       if (field.isRepeated) {
         boolean[] isEmpty = {true};
-        forEachNumber(unused -> isEmpty[0] = false);
+        forEachNumber(_ -> isEmpty[0] = false);
         return isEmpty[0];
       }
       // A reader drops the bits that its type lacks.

@@ -118,7 +118,7 @@ final class Printer {
       int lastMessage = MessageIndexes.lastMessage(messages.stream().map(linker::message).toList());
       for (FieldDescriptorProto.Builder field : fields) {
         if (Parts.isInOneof(field)) {
-          oneofs.computeIfAbsent(field.getOneofIndex(), unused -> new ArrayList<>()).add(field);
+          oneofs.computeIfAbsent(field.getOneofIndex(), _ -> new ArrayList<>()).add(field);
         }
         Integer index = indexes.get(linker.field(field).messageType);
         if (index != null

@@ -57,7 +57,7 @@ final class Source {
   }
 
   void addOption(Object node, Option option) {
-    options.computeIfAbsent(node, unused -> new ArrayList<>(2)).add(option);
+    options.computeIfAbsent(node, _ -> new ArrayList<>(2)).add(option);
   }
 
   void setOptions(Object node, List<Option> shared) {

@@ -17,6 +17,7 @@ import com.google.protobuf.DescriptorProtos.SymbolVisibility;
 import dev.almadia.schemas.InvalidSchemaException;
 import dev.almadia.schemas.SchemaLimits;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -305,7 +306,7 @@ final class TypeParser {
       options.add(option());
     } while (in.accept(","));
     in.expect("]");
-    return options;
+    return Collections.unmodifiableList(options);
   }
 
   private void extensionRanges(DescriptorProto.Builder message) throws InvalidSchemaException {

@@ -36,7 +36,8 @@ class AvroSchemaTest {
         {'name':'next','type':['null','a.Order'],'default':null},
         {'name':'all','type':{'type':'map','values':{'type':'array','items':
           {'scale':2,'type':'bytes','precision':9,'logicalType':'decimal'}}}}],
-       'name':'a.Order','type':'record','doc':'An order.','aliases':['a.Sale'],'a':'\\ud800'}""";
+       'name':'a.Order','type':'record','doc':'An order.','aliases':['a.Sale'],'a':'\\ud800'}\
+      """;
 
   private static String sha256(String lines) throws Exception {
     byte[] text = json(lines).getBytes(StandardCharsets.UTF_8);
@@ -57,7 +58,8 @@ class AvroSchemaTest {
                 {'name':'next','type':['null','Order'],'default':null},\
                 {'name':'all','type':{'type':'map','values':{'type':'array','items':\
                 {'type':'bytes','scale':2,'precision':9,'logicalType':'decimal'}}}}],\
-                'z':{'b':[1.5,0,100.0,2.0E23],'a':null},'a':'\\uD800','aliases':['Sale']}"""));
+                'z':{'b':[1.5,0,100.0,2.0E23],'a':null},'a':'\\uD800','aliases':['Sale']}\
+                """));
   }
 
   /** Brokers store these hashes. If this test fails, the code is wrong. */

@@ -128,10 +128,9 @@ class ProtobufParseTest {
   void doesNotSeeThePrivateImportsOfAnImport() throws Exception {
     ParsedSchema middle = Protos.parse("import 'money';", Map.of("money", Protos.proto3(MONEY)));
 
-    assertThatThrownBy(
-            () ->
-                Protos.parse(
-                    "import 'a'; message A { optional common.Money m = 1; }", Map.of("a", middle)))
+    assertThatThrownBy(() ->
+            Protos.parse(
+                "import 'a'; message A { optional common.Money m = 1; }", Map.of("a", middle)))
         .hasMessageContaining("the type 'common.Money' is unknown");
   }
 

@@ -58,14 +58,8 @@ final class Protoc {
         new ProcessBuilder(command).directory(sources.toFile()).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor())
-        .as(
-            () ->
-                output
-                    .lines()
-                    .filter(line -> !line.contains("warning"))
-                    .limit(9)
-                    .toList()
-                    .toString())
+        .as(() ->
+            output.lines().filter(line -> !line.contains("warning")).limit(9).toList().toString())
         .isZero();
     Map<String, FileDescriptorProto> files = new LinkedHashMap<>();
     for (FileDescriptorProto file :

@@ -78,25 +78,24 @@ final class Twin {
     Message.Builder result = message.toBuilder();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof Message inner) {
-                Message plain = withoutEmptyOptions(inner);
-                result.setField(field, plain);
-                if (plain.getSerializedSize() == 0 && field.getName().matches("options|features")) {
-                  result.clearField(field);
-                }
-              } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                Stream<Message> elements =
-                    ((List<?>) value).stream().map(inner -> withoutEmptyOptions((Message) inner));
-                result.setField(
-                    field,
-                    (field.isMapField()
-                            ? elements.sorted(Comparator.comparing(Message::toString))
-                            : elements)
-                        .toList());
-              }
-            });
+        .forEach((field, value) -> {
+          if (value instanceof Message inner) {
+            Message plain = withoutEmptyOptions(inner);
+            result.setField(field, plain);
+            if (plain.getSerializedSize() == 0 && field.getName().matches("options|features")) {
+              result.clearField(field);
+            }
+          } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+            Stream<Message> elements =
+                ((List<?>) value).stream().map(inner -> withoutEmptyOptions((Message) inner));
+            result.setField(
+                field,
+                (field.isMapField()
+                        ? elements.sorted(Comparator.comparing(Message::toString))
+                        : elements)
+                    .toList());
+          }
+        });
     return result.buildPartial();
   }
 

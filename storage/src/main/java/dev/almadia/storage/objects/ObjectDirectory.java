@@ -19,6 +19,7 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -188,7 +189,7 @@ final class ObjectDirectory implements ObjectStore {
       throw failure("list", path, e);
     }
     items.sort(Comparator.comparing(Item::name));
-    return items;
+    return Collections.unmodifiableList(items);
   }
 
   /** Adds a file to a listing. It deletes an old unfinished file, which a crash has left. */
@@ -208,7 +209,7 @@ final class ObjectDirectory implements ObjectStore {
               : new Item(name, found.size(), writtenMs));
     } else if (name.matches("\\.\\d+")
         && System.currentTimeMillis() - writtenMs > UNFINISHED_MS_MAX) {
-      boolean unused = file.toFile().delete();
+      boolean _ = file.toFile().delete();
     }
   }
 

@@ -144,11 +144,8 @@ final class S3Store implements ObjectStore {
     return builder
         .region(region)
         .defaultsMode(DefaultsMode.STANDARD)
-        .overrideConfiguration(
-            settings ->
-                settings
-                    .defaultProfileFile(ProfileFile.aggregator().build())
-                    .retryStrategy(retries()));
+        .overrideConfiguration(settings ->
+            settings.defaultProfileFile(ProfileFile.aggregator().build()).retryStrategy(retries()));
   }
 
   static RetryStrategy retries() {
@@ -213,7 +210,7 @@ final class S3Store implements ObjectStore {
 
   @Override
   public void put(String key, Content content) {
-    var unused =
+    var _ =
         call(
             "s3:PutObject",
             key,
@@ -285,20 +282,19 @@ final class S3Store implements ObjectStore {
 
   @Override
   public void copy(String fromKey, String toKey) {
-    var unused =
+    var _ =
         call(
             "s3:GetObject, or s3:PutObject",
             fromKey,
             () ->
-                client.copyObject(
-                    request ->
-                        request
-                            .sourceBucket(bucket)
-                            .sourceKey(prefix + fromKey)
-                            .destinationBucket(bucket)
-                            .destinationKey(prefix + toKey)
-                            .serverSideEncryption(encryption)
-                            .ssekmsKeyId(kmsKey)));
+                client.copyObject(request ->
+                    request
+                        .sourceBucket(bucket)
+                        .sourceKey(prefix + fromKey)
+                        .destinationBucket(bucket)
+                        .destinationKey(prefix + toKey)
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKey)));
   }
 
   @Override
@@ -316,13 +312,12 @@ final class S3Store implements ObjectStore {
                 .forEach(
                     inner -> items.add(new Item(inner.prefix().substring(start.length()), 0, 0)));
             page.contents()
-                .forEach(
-                    object ->
-                        items.add(
-                            new Item(
-                                object.key().substring(start.length()),
-                                object.size(),
-                                object.lastModified().toEpochMilli())));
+                .forEach(object ->
+                    items.add(
+                        new Item(
+                            object.key().substring(start.length()),
+                            object.size(),
+                            object.lastModified().toEpochMilli())));
           }
           // The empty object that web consoles make for a folder is left out.
           items.removeIf(item -> item.name().isEmpty());
@@ -334,7 +329,7 @@ final class S3Store implements ObjectStore {
   @Override
   public void delete(String key) {
     try {
-      var unused =
+      var _ =
           call(
               "s3:DeleteObject",
               key,

@@ -104,7 +104,7 @@ public record StoreAddress(
    */
   public void checkCredentialsFile() {
     if (credentials.startsWith(FILE)) {
-      var unused =
+      var _ =
           new CredentialsFile(Path.of(credentials.substring(FILE.length()))).resolveCredentials();
     }
   }

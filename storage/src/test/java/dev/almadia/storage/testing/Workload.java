@@ -67,21 +67,19 @@ public final class Workload {
     if (logs.groups.size() < 5 || random.nextInt(20) == 0) {
       writes.add(create(nextGroup++, ReplicaId.of(BROKER, random.nextInt(3))));
     }
-    logs.gone.forEach(
-        (groupId, formerId) -> {
-          if (random.nextInt(30) == 0) {
-            int life = ReplicaId.life(formerId) + 1 + random.nextInt(2);
-            writes.add(create(groupId, ReplicaId.of(BROKER, life)));
-          }
-        });
-    logs.groups.forEach(
-        (groupId, group) -> {
-          if (random.nextInt(100) == 0) {
-            writes.add(new GroupWrite(groupId, null, true, null, 0, List.of(), 0));
-          } else if (random.nextBoolean()) {
-            writes.add(grow(groupId, null, group.copy()));
-          }
-        });
+    logs.gone.forEach((groupId, formerId) -> {
+      if (random.nextInt(30) == 0) {
+        int life = ReplicaId.life(formerId) + 1 + random.nextInt(2);
+        writes.add(create(groupId, ReplicaId.of(BROKER, life)));
+      }
+    });
+    logs.groups.forEach((groupId, group) -> {
+      if (random.nextInt(100) == 0) {
+        writes.add(new GroupWrite(groupId, null, true, null, 0, List.of(), 0));
+      } else if (random.nextBoolean()) {
+        writes.add(grow(groupId, null, group.copy()));
+      }
+    });
     boolean resets = writes.stream().anyMatch(write -> write.reset() != null);
     WriteRound round = new WriteRound(++lastNumber, writes, resets || random.nextBoolean());
     logs.apply(round);

@@ -165,7 +165,7 @@ public final class LogStoreBenchmark {
     }
     ByteBuffer buffer = buffer(bytes);
     if (plain.position() + bytes > fileBytes) {
-      var unused = plain.position(0);
+      var _ = plain.position(0);
     }
     long start = System.nanoTime();
     buffer.clear();
@@ -174,7 +174,7 @@ public final class LogStoreBenchmark {
     }
     buffer.flip();
     while (buffer.hasRemaining()) {
-      int unused = plain.write(buffer);
+      int _ = plain.write(buffer);
     }
     plain.force(false);
     return System.nanoTime() - start;
@@ -184,10 +184,10 @@ public final class LogStoreBenchmark {
     byte[] some = new byte[1 << 20];
     random.nextBytes(some);
     for (int written = 0; written < PLAIN_BYTES; written += some.length) {
-      int unused = plain.write(ByteBuffer.wrap(some));
+      int _ = plain.write(ByteBuffer.wrap(some));
     }
     plain.force(true);
-    var unused = plain.position(0);
+    var _ = plain.position(0);
   }
 
   private static ByteBuffer kept = ByteBuffer.allocateDirect(0);
@@ -322,14 +322,10 @@ public final class LogStoreBenchmark {
             () -> readAll(files, groups, last));
       }
     }
-    costs.forEach(
-        (name, sum) ->
-            System.out.printf(
-                "%-30s %5.0f MB/s  %.2f CPU ms/MB  %.2f bytes to the device per byte%n",
-                name,
-                sum[0] * 1e9 / sum[1],
-                sum[2] / 1e6 / sum[0],
-                sum[3] / (double) (sum[0] << 20)));
+    costs.forEach((name, sum) ->
+        System.out.printf(
+            "%-30s %5.0f MB/s  %.2f CPU ms/MB  %.2f bytes to the device per byte%n",
+            name, sum[0] * 1e9 / sum[1], sum[2] / 1e6 / sum[0], sum[3] / (double) (sum[0] << 20)));
   }
 
   private WriteRound roundOfEight(int round) {
@@ -345,7 +341,7 @@ public final class LogStoreBenchmark {
   private static void readAll(RocksLogStore store, int groups, long lastIndex) {
     for (long index = 1; index <= lastIndex; index += 8) {
       for (int group = 0; group < groups; group++) {
-        var unused = store.read(group, index, index + 7, Long.MAX_VALUE);
+        var _ = store.read(group, index, index + 7, Long.MAX_VALUE);
       }
     }
   }
@@ -357,7 +353,7 @@ public final class LogStoreBenchmark {
   /** Adds megabytes, time, CPU time and device bytes to a row. */
   private static void measure(Map<String, long[]> costs, String name, long megabytes, Work work)
       throws IOException {
-    long[] sum = costs.computeIfAbsent(name, unused -> new long[4]);
+    long[] sum = costs.computeIfAbsent(name, _ -> new long[4]);
     sum[3] -= deviceBytes();
     sum[2] -= cpuNanos();
     sum[1] -= System.nanoTime();

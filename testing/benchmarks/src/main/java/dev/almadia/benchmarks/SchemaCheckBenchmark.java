@@ -123,13 +123,8 @@ public class SchemaCheckBenchmark {
 
   private static String orderOf(int lines) {
     return IntStream.rangeClosed(1, lines)
-        .mapToObj(
-            n ->
-                "{\"item\":\"green tea in tins, blend "
-                    + n
-                    + "\",\"count\":"
-                    + n
-                    + ",\"price\":4.25}")
+        .mapToObj(n ->
+            "{\"item\":\"green tea in tins, blend " + n + "\",\"count\":" + n + ",\"price\":4.25}")
         .collect(
             joining(",", "{\"id\":1234567,\"customer\":\"ann@example.com\",\"lines\":[", "]}"));
   }

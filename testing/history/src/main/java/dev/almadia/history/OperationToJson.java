@@ -11,36 +11,32 @@ final class OperationToJson {
 
   static JsonObject of(Operation operation) {
     JsonObject line = new JsonObject();
-    if (operation instanceof Produce produce) {
-      produce(line, produce);
-    } else if (operation instanceof Read read) {
-      read(line, read);
-    } else if (operation instanceof Resolve resolve) {
-      resolve(line, resolve);
-    } else if (operation instanceof Admin admin) {
-      admin(line, admin);
-    } else if (operation instanceof FinalRead whole) {
-      head(line, "final", whole.call(), whole.partition());
-      line.addProperty("logStart", whole.logStartOffset());
-      line.addProperty("end", whole.endOffset());
-      line.add("records", records(whole.records(), whole.partition()));
-    } else if (operation instanceof ReplicaLog log) {
-      head(line, "replica", log.call(), log.partition());
-      line.addProperty("broker", log.broker());
-      line.add("records", records(log.records(), log.partition()));
-    } else if (operation instanceof Ownership ownership) {
-      ownership(line, ownership);
-    } else if (operation instanceof Commit commit) {
-      commit(line, commit);
-    } else if (operation instanceof Transaction transaction) {
-      transaction(line, transaction);
-    } else if (operation instanceof QueueCall call) {
-      head(line, "queue", call.call(), call.partition());
-      line.addProperty("queue", call.queue());
-      line.add(
-          call.content().getClass().getSimpleName(), HistoryFile.GSON.toJsonTree(call.content()));
-    } else {
-      throw new IllegalStateException("No line for " + operation.getClass());
+    switch (operation) {
+      case Produce produce -> produce(line, produce);
+      case Read read -> read(line, read);
+      case Resolve resolve -> resolve(line, resolve);
+      case Admin admin -> admin(line, admin);
+      case FinalRead whole -> {
+        head(line, "final", whole.call(), whole.partition());
+        line.addProperty("logStart", whole.logStartOffset());
+        line.addProperty("end", whole.endOffset());
+        line.add("records", records(whole.records(), whole.partition()));
+      }
+      case ReplicaLog log -> {
+        head(line, "replica", log.call(), log.partition());
+        line.addProperty("broker", log.broker());
+        line.add("records", records(log.records(), log.partition()));
+      }
+      case Ownership ownership -> ownership(line, ownership);
+      case Commit commit -> commit(line, commit);
+      case Transaction transaction -> transaction(line, transaction);
+      case QueueCall call -> {
+        head(line, "queue", call.call(), call.partition());
+        line.addProperty("queue", call.queue());
+        line.add(
+            call.content().getClass().getSimpleName(), HistoryFile.GSON.toJsonTree(call.content()));
+      }
+      default -> throw new IllegalStateException("No line for " + operation.getClass());
     }
     return line;
   }

@@ -126,10 +126,8 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
         image ->
             CompletableFuture.completedFuture(
                 BindingPlanner.grant(image.access(), request.getBinding())
-                    .then(
-                        change ->
-                            BindingPlanner.checkLevel(request.getBinding(), image)
-                                .map(ok -> change))),
+                    .then(change ->
+                        BindingPlanner.checkLevel(request.getBinding(), image).map(ok -> change))),
         done ->
             GrantRoleResponse.newBuilder()
                 .setBinding(
@@ -400,12 +398,11 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
   private CompletableFuture<Map<Integer, BrokerCertificate>> certificates() {
     return statuses
         .ask()
-        .thenApply(
-            answers -> {
-              Map<Integer, BrokerCertificate> inUse = new TreeMap<>();
-              answers.forEach((id, status) -> inUse.put(id, status.getCertificate()));
-              return inUse;
-            });
+        .thenApply(answers -> {
+          Map<Integer, BrokerCertificate> inUse = new TreeMap<>();
+          answers.forEach((id, status) -> inUse.put(id, status.getCertificate()));
+          return inUse;
+        });
   }
 
   /** The items after the token, in the order of their keys. A token encodes a page's last key. */

@@ -71,9 +71,8 @@ final class BrokerAccessCalls extends BrokerAccessServiceGrpc.BrokerAccessServic
     for (int id : context.image().brokers().keySet()) {
       waits.add(
           Async.watched(awaitAt(id, revision))
-              .handle(
-                  (answer, thrown) ->
-                      answer != null && answer.getApplied() ? List.of() : List.of(id)));
+              .handle((answer, thrown) ->
+                  answer != null && answer.getApplied() ? List.of() : List.of(id)));
     }
     return Async.all(waits).thenApply(each -> each.stream().flatMap(List::stream).toList());
   }

@@ -117,23 +117,21 @@ public final class AdminPlanner {
   private Decision<AdminPlan> state(int brokerId, BrokerState state, OperationKind kind) {
     NavigableSet<Integer> unreachable = facts.unreachable(image.brokers().keySet());
     return BrokerStates.check(image, brokerId, state, unreachable)
-        .then(
-            ok -> {
-              List<Move> plan =
-                  kind == OperationKind.DECOMMISSION ? placesFor(brokerId) : List.of();
-              OperationRecord.Builder record =
-                  withMoves(
-                      record(kind).setBrokerId(brokerId),
-                      plan.subList(0, Math.min(plan.size(), MOVES_MAX)));
-              return accept(
-                  command()
-                      .setSetBrokerState(
-                          SetBrokerState.newBuilder()
-                              .setBrokerId(brokerId)
-                              .setState(state)
-                              .setOperation(record)),
-                  plan);
-            });
+        .then(ok -> {
+          List<Move> plan = kind == OperationKind.DECOMMISSION ? placesFor(brokerId) : List.of();
+          OperationRecord.Builder record =
+              withMoves(
+                  record(kind).setBrokerId(brokerId),
+                  plan.subList(0, Math.min(plan.size(), MOVES_MAX)));
+          return accept(
+              command()
+                  .setSetBrokerState(
+                      SetBrokerState.newBuilder()
+                          .setBrokerId(brokerId)
+                          .setState(state)
+                          .setOperation(record)),
+              plan);
+        });
   }
 
   private List<Move> placesFor(int brokerId) {

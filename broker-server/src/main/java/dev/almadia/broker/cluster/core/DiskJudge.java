@@ -144,13 +144,12 @@ public final class DiskJudge {
 
   private void note(Map<Integer, Peer> heard) {
     Map<Integer, Seen> now = new TreeMap<>();
-    heard.forEach(
-        (brokerId, peer) -> {
-          Seen before = seen.get(brokerId);
-          long syncedAtMs = before == null ? 0 : before.syncedAtMs();
-          boolean hasSynced = before != null && peer.progress() > before.peer().progress();
-          now.put(brokerId, new Seen(peer, hasSynced ? nowMs : syncedAtMs));
-        });
+    heard.forEach((brokerId, peer) -> {
+      Seen before = seen.get(brokerId);
+      long syncedAtMs = before == null ? 0 : before.syncedAtMs();
+      boolean hasSynced = before != null && peer.progress() > before.peer().progress();
+      now.put(brokerId, new Seen(peer, hasSynced ? nowMs : syncedAtMs));
+    });
     seen = now;
   }
 
@@ -240,13 +239,12 @@ public final class DiskJudge {
   /** A stalled broker relies only on peers whose disks are known to work. */
   private SortedMap<Integer, DiskState> disks() {
     SortedMap<Integer, DiskState> disks = new TreeMap<>();
-    seen.forEach(
-        (brokerId, one) -> {
-          DiskReport report = one.peer().report();
-          boolean isUnproven = state == DiskState.STALLED && waitMs >= STALL_MS && !works(one);
-          DiskState told = report == null ? DiskState.UNKNOWN : report.state();
-          disks.put(brokerId, isUnproven ? DiskState.STALLED : told);
-        });
+    seen.forEach((brokerId, one) -> {
+      DiskReport report = one.peer().report();
+      boolean isUnproven = state == DiskState.STALLED && waitMs >= STALL_MS && !works(one);
+      DiskState told = report == null ? DiskState.UNKNOWN : report.state();
+      disks.put(brokerId, isUnproven ? DiskState.STALLED : told);
+    });
     return disks;
   }
 }

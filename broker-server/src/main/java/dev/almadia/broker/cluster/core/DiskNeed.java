@@ -84,15 +84,14 @@ public record DiskNeed(String neededFor, List<Integer> silent, List<Long> raftGr
     // An operator knows the users' topics better.
     return partitions.stream()
         .min(Comparator.comparing(placed -> TopicNames.isInternal(placed.topic().name())))
-        .map(
-            first ->
-                "partition "
-                    + first.partition().partition()
-                    + " of "
-                    + first.topic().name()
-                    + (partitions.size() < 2
-                        ? ""
-                        : " and " + Quantities.count(partitions.size() - 1, "more partition")))
+        .map(first ->
+            "partition "
+                + first.partition().partition()
+                + " of "
+                + first.topic().name()
+                + (partitions.size() < 2
+                    ? ""
+                    : " and " + Quantities.count(partitions.size() - 1, "more partition")))
         .orElse("");
   }
 
@@ -105,9 +104,8 @@ public record DiskNeed(String neededFor, List<Integer> silent, List<Long> raftGr
    */
   public Decision<Ok> checkReturn(FormerDisk disk, boolean isMember, String successor) {
     if (raftGroups.stream()
-        .anyMatch(
-            id ->
-                id == MetadataImage.METADATA_GROUP ? isMember : disk.replicas().containsKey(id))) {
+        .anyMatch(id ->
+            id == MetadataImage.METADATA_GROUP ? isMember : disk.replicas().containsKey(id))) {
       return Decision.ok();
     }
     return Decision.refuse(

@@ -82,14 +82,13 @@ public final class DiskRelief {
   /** Records the brokers' disk reports; a missing broker did not respond. */
   public void look(NavigableMap<Integer, Disk> disks, long nowMillis) {
     shortSince.keySet().retainAll(disks.keySet());
-    disks.forEach(
-        (broker, disk) -> {
-          if (disk.roomBytes() < 0) {
-            shortSince.putIfAbsent(broker, nowMillis);
-          } else if (disk.roomBytes() >= disk.wantedBytes() / 2) {
-            shortSince.remove(broker);
-          }
-        });
+    disks.forEach((broker, disk) -> {
+      if (disk.roomBytes() < 0) {
+        shortSince.putIfAbsent(broker, nowMillis);
+      } else if (disk.roomBytes() >= disk.wantedBytes() / 2) {
+        shortSince.remove(broker);
+      }
+    });
   }
 
   /** The broker that is to give replicas away now; 0 if none is. */
@@ -222,12 +221,11 @@ public final class DiskRelief {
 
   private static NavigableSet<Integer> brokersWith(NavigableMap<Integer, Long> room, long bytes) {
     NavigableSet<Integer> brokers = new TreeSet<>();
-    room.forEach(
-        (broker, free) -> {
-          if (free > bytes) {
-            brokers.add(broker);
-          }
-        });
+    room.forEach((broker, free) -> {
+      if (free > bytes) {
+        brokers.add(broker);
+      }
+    });
     return brokers;
   }
 

@@ -176,12 +176,11 @@ public final class Operations {
       MetadataImage image, int brokerId, MetadataCommand.Builder command) {
     BrokerState active = BrokerState.BROKER_STATE_ACTIVE;
     return BrokerStates.check(image, brokerId, active, Set.of())
-        .map(
-            ok ->
-                command
-                    .setSetBrokerState(
-                        SetBrokerState.newBuilder().setBrokerId(brokerId).setState(active))
-                    .build());
+        .map(ok ->
+            command
+                .setSetBrokerState(
+                    SetBrokerState.newBuilder().setBrokerId(brokerId).setState(active))
+                .build());
   }
 
   private static EndOperation cancelled(MetadataImage image, OperationImage operation) {

@@ -48,29 +48,27 @@ public final class PartitionRestoreRules {
   public static Decision<PartitionOfTopic> find(MetadataImage image, String name, int partition) {
     return Features.check(Feature.PARTITION_RESTORES, image)
         .then(ok -> TopicQueries.topic(image, name))
-        .then(
-            topic -> {
-              if (partition < 0 || partition >= topic.partitions().size()) {
-                return Decision.refuse(
-                    Errors.partitionNotFound(name, partition, topic.partitions().size()));
-              }
-              return TopicTiering.wasEverOn(topic.config())
-                  ? Decision.accept(new PartitionOfTopic(topic, topic.partitions().get(partition)))
-                  : Decision.refuse(
-                      Errors.invalid(
-                          "topic",
-                          name,
-                          "has never had tiering, so the object store has none of its records"));
-            });
+        .then(topic -> {
+          if (partition < 0 || partition >= topic.partitions().size()) {
+            return Decision.refuse(
+                Errors.partitionNotFound(name, partition, topic.partitions().size()));
+          }
+          return TopicTiering.wasEverOn(topic.config())
+              ? Decision.accept(new PartitionOfTopic(topic, topic.partitions().get(partition)))
+              : Decision.refuse(
+                  Errors.invalid(
+                      "topic",
+                      name,
+                      "has never had tiering, so the object store has none of its records"));
+        });
   }
 
   /** The brokers whose present disks may hold a replica. */
   public static List<Integer> holders(MetadataImage image, PartitionImage partition) {
     return image.brokers().values().stream()
-        .filter(
-            broker ->
-                partition.replicaOn(broker.brokerId()) != 0
-                    && !image.wasGivenUp(broker.brokerId(), broker.incarnation()))
+        .filter(broker ->
+            partition.replicaOn(broker.brokerId()) != 0
+                && !image.wasGivenUp(broker.brokerId(), broker.incarnation()))
         .map(BrokerImage::brokerId)
         .toList();
   }
@@ -156,11 +154,10 @@ public final class PartitionRestoreRules {
 
   private static List<Integer> usable(MetadataImage image, IntPredicate isReachable) {
     return image.brokers().values().stream()
-        .filter(
-            broker ->
-                broker.isActive()
-                    && isReachable.test(broker.brokerId())
-                    && !image.wasGivenUp(broker.brokerId(), broker.incarnation()))
+        .filter(broker ->
+            broker.isActive()
+                && isReachable.test(broker.brokerId())
+                && !image.wasGivenUp(broker.brokerId(), broker.incarnation()))
         .map(BrokerImage::brokerId)
         .toList();
   }

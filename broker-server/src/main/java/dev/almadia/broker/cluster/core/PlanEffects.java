@@ -33,26 +33,25 @@ public final class PlanEffects {
     plan.moves().forEach(move -> moved.put(move.raftGroupId(), move.after()));
     Map<Integer, BrokerChange.Builder> brokers = new TreeMap<>();
     IntFunction<BrokerChange.Builder> broker =
-        id -> brokers.computeIfAbsent(id, unused -> BrokerChange.newBuilder().setBrokerId(id));
+        id -> brokers.computeIfAbsent(id, _ -> BrokerChange.newBuilder().setBrokerId(id));
     image
         .brokers()
         .keySet()
         .forEach(id -> brokers.put(id, BrokerChange.newBuilder().setBrokerId(id)));
     image
         .partitionsByRaftGroup()
-        .forEach(
-            (raftGroup, placed) -> {
-              List<Integer> before = placed.partition().replicas();
-              List<Integer> after = moved.getOrDefault(raftGroup, before);
-              int leader = leadersBefore.getOrDefault(raftGroup, before.get(0));
-              int next =
-                  moved.containsKey(raftGroup)
-                      ? after.get(0)
-                      : leadersAfter.getOrDefault(raftGroup, after.get(0));
-              long bytes = sizes.getOrDefault(raftGroup, 0L);
-              before.forEach(id -> add(broker.apply(id).getBeforeBuilder(), id == leader, bytes));
-              after.forEach(id -> add(broker.apply(id).getAfterBuilder(), id == next, bytes));
-            });
+        .forEach((raftGroup, placed) -> {
+          List<Integer> before = placed.partition().replicas();
+          List<Integer> after = moved.getOrDefault(raftGroup, before);
+          int leader = leadersBefore.getOrDefault(raftGroup, before.get(0));
+          int next =
+              moved.containsKey(raftGroup)
+                  ? after.get(0)
+                  : leadersAfter.getOrDefault(raftGroup, after.get(0));
+          long bytes = sizes.getOrDefault(raftGroup, 0L);
+          before.forEach(id -> add(broker.apply(id).getBeforeBuilder(), id == leader, bytes));
+          after.forEach(id -> add(broker.apply(id).getAfterBuilder(), id == next, bytes));
+        });
     List<BrokerChange> all = brokers.values().stream().map(BrokerChange.Builder::build).toList();
     boolean isSame =
         moved.isEmpty() && all.stream().allMatch(one -> one.getBefore().equals(one.getAfter()));

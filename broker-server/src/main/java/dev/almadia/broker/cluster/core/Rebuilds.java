@@ -79,27 +79,25 @@ public final class Rebuilds {
   private NavigableSet<Integer> dead(MetadataImage image, ClusterFacts facts) {
     NavigableSet<Integer> dead = new TreeSet<>();
     if (afterMillis > 0 && Features.isUsed(Feature.REBUILDS, image) && isMinority(image, facts)) {
-      downSince.forEach(
-          (broker, since) -> {
-            if (facts.nowMillis() - since >= afterMillis
-                && facts.isGoneFor(broker, afterMillis)
-                && image.isActive(broker)
-                && !isExempt(image, broker, facts.wallMillis())) {
-              dead.add(broker);
-            }
-          });
+      downSince.forEach((broker, since) -> {
+        if (facts.nowMillis() - since >= afterMillis
+            && facts.isGoneFor(broker, afterMillis)
+            && image.isActive(broker)
+            && !isExempt(image, broker, facts.wallMillis())) {
+          dead.add(broker);
+        }
+      });
     }
     return dead;
   }
 
   private boolean isExempt(MetadataImage image, int broker, long wallMillis) {
     return image.operations().values().stream()
-        .anyMatch(
-            one ->
-                one.kind() == OperationKind.REBUILD
-                    && one.brokerId() == broker
-                    && one.state() == OperationState.OPERATION_STATE_CANCELLED
-                    && wallMillis - one.endTimeMs() < Math.max(CANCELLED_MILLIS, afterMillis));
+        .anyMatch(one ->
+            one.kind() == OperationKind.REBUILD
+                && one.brokerId() == broker
+                && one.state() == OperationState.OPERATION_STATE_CANCELLED
+                && wallMillis - one.endTimeMs() < Math.max(CANCELLED_MILLIS, afterMillis));
   }
 
   private static @Nullable OperationImage running(MetadataImage image) {

@@ -138,10 +138,8 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
   private void addForgotten(PartitionImage partition, StartRecovery.Builder start) {
     RecoveryCandidate.of(disks, partition.raftGroupId()).stream()
         .map(RecoveryCandidate::config)
-        .flatMap(
-            config ->
-                Stream.concat(
-                    RaftGroupRecovery.membersOf(config).stream(), config.barred().stream()))
+        .flatMap(config ->
+            Stream.concat(RaftGroupRecovery.membersOf(config).stream(), config.barred().stream()))
         .filter(id -> !partition.present().contains(id))
         .filter(id -> ReplicaId.life(id) >= partition.lives().getOrDefault(ReplicaId.broker(id), 0))
         .distinct()

@@ -204,7 +204,7 @@ public final class ClusterBootstrap implements AutoCloseable {
     this.askedNanos = ticker.nanoTime() - PAUSE_NANOS;
     this.wokenNanos = ticker.nanoTime();
     this.entered = onEntered == null;
-    this.onEntered = onEntered == null ? unused -> {} : onEntered;
+    this.onEntered = onEntered == null ? _ -> {} : onEntered;
     this.forwarder = new Forwarder(registration.getBrokerId(), ticker, this::channelOf);
     addresses.putAll(parts.initialBrokers());
   }
@@ -435,14 +435,13 @@ public final class ClusterBootstrap implements AutoCloseable {
                       request,
                       Forwarder.Effect.READ,
                       Deadline.after(ASK_MS, TimeUnit.MILLISECONDS, ticker)))
-              .handle(
-                  (answer, thrown) -> {
-                    note(seed, endpoint, thrown == null ? answer : null);
-                    if (thrown != null) {
-                      noteRefusal(Statuses.errorOf(thrown));
-                    }
-                    return null;
-                  }));
+              .handle((answer, thrown) -> {
+                note(seed, endpoint, thrown == null ? answer : null);
+                if (thrown != null) {
+                  noteRefusal(Statuses.errorOf(thrown));
+                }
+                return null;
+              }));
     }
     calls = begun;
     calls.forEach(Async::detach);
@@ -460,12 +459,11 @@ public final class ClusterBootstrap implements AutoCloseable {
       if (hello != null && !hello.getInternalEndpoint().isEmpty()) {
         noteAddress(hello.getBrokerId(), hello.getInternalEndpoint());
       }
-      addresses.forEach(
-          (brokerId, address) -> {
-            if (brokerId != asker.brokerId()) {
-              all.add(address);
-            }
-          });
+      addresses.forEach((brokerId, address) -> {
+        if (brokerId != asker.brokerId()) {
+          all.add(address);
+        }
+      });
     }
     return all;
   }
@@ -521,19 +519,18 @@ public final class ClusterBootstrap implements AutoCloseable {
                         RegisterBrokerRequest.newBuilder().setBroker(registration).build(),
                         Forwarder.Effect.READ,
                         Deadline.after(REGISTER_MS, TimeUnit.MILLISECONDS, ticker)))
-                .handle(
-                    (answer, thrown) -> {
-                      if (thrown == null) {
-                        registered = answer;
-                        clearAdmission();
-                        // They may still call this disk a former one.
-                        answers.clear();
-                      } else {
-                        report(refusalOf(thrown, leader));
-                        refused = true;
-                      }
-                      return null;
-                    }));
+                .handle((answer, thrown) -> {
+                  if (thrown == null) {
+                    registered = answer;
+                    clearAdmission();
+                    // They may still call this disk a former one.
+                    answers.clear();
+                  } else {
+                    report(refusalOf(thrown, leader));
+                    refused = true;
+                  }
+                  return null;
+                }));
     calls.forEach(Async::detach);
     return true;
   }
@@ -577,10 +574,10 @@ public final class ClusterBootstrap implements AutoCloseable {
     }
     ChecksumChannel known = channels.get(position);
     if (known != null && known.isSpoiled()) {
-      var unused = known.shutdown();
+      var _ = known.shutdown();
       channels.remove(position);
     }
-    return channels.computeIfAbsent(position, unused -> opener.apply(asked.get(position)));
+    return channels.computeIfAbsent(position, _ -> opener.apply(asked.get(position)));
   }
 
   private BrokerError noLeader(String why) {

@@ -110,35 +110,33 @@ public final class CopyProofs {
     asked.addAll(named);
     named.clear();
     return ask(raftGroups, asked)
-        .thenCompose(
-            before -> {
-              Deadline end = context.deadlineAfter(ROUND_MS);
-              List<WitnessRead> open = unfinished(before);
-              return open.isEmpty()
-                  ? CompletableFuture.completedFuture(before)
-                  : readInTurn(open.iterator(), end).thenCompose(ok -> ask(raftGroups, asked));
-            })
+        .thenCompose(before -> {
+          Deadline end = context.deadlineAfter(ROUND_MS);
+          List<WitnessRead> open = unfinished(before);
+          return open.isEmpty()
+              ? CompletableFuture.completedFuture(before)
+              : readInTurn(open.iterator(), end).thenCompose(ok -> ask(raftGroups, asked));
+        })
         .thenApply(this::conclude);
   }
 
   /** Chooses a witness where there is none, and returns those that have more to read. */
   private List<WitnessRead> unfinished(Map<Long, OtherCopies> found) {
     List<WitnessRead> open = new ArrayList<>();
-    found.forEach(
-        (raftGroupId, others) -> {
-          named.addAll(others.voterBrokers());
-          WitnessRead read = reads.remove(raftGroupId);
-          if (others.witnesses().isEmpty()) {
-            return;
-          }
-          if (read == null || !read.maybeFollow(others)) {
-            read = new WitnessRead(context, forwarder, raftGroupId, others);
-          }
-          reads.put(raftGroupId, read);
-          if (!read.isComplete()) {
-            open.add(read);
-          }
-        });
+    found.forEach((raftGroupId, others) -> {
+      named.addAll(others.voterBrokers());
+      WitnessRead read = reads.remove(raftGroupId);
+      if (others.witnesses().isEmpty()) {
+        return;
+      }
+      if (read == null || !read.maybeFollow(others)) {
+        read = new WitnessRead(context, forwarder, raftGroupId, others);
+      }
+      reads.put(raftGroupId, read);
+      if (!read.isComplete()) {
+        open.add(read);
+      }
+    });
     return open;
   }
 
@@ -152,15 +150,14 @@ public final class CopyProofs {
   private Progress conclude(Map<Long, OtherCopies> found) {
     List<Long> proven = new ArrayList<>();
     List<Long> needed = new ArrayList<>();
-    found.forEach(
-        (raftGroupId, others) -> {
-          WitnessRead read = reads.get(raftGroupId);
-          if (others.witnesses().isEmpty()) {
-            needed.add(raftGroupId);
-          } else if (read != null && read.maybeFollow(others) && read.isComplete()) {
-            proven.add(raftGroupId);
-          }
-        });
+    found.forEach((raftGroupId, others) -> {
+      WitnessRead read = reads.get(raftGroupId);
+      if (others.witnesses().isEmpty()) {
+        needed.add(raftGroupId);
+      } else if (read != null && read.maybeFollow(others) && read.isComplete()) {
+        proven.add(raftGroupId);
+      }
+    });
     pause = context.deadlineAfter(Math.max(ROUND_MS, found.size() / GROUPS_PER_PAUSE_MS));
     return new Progress(proven, needed);
   }
@@ -181,11 +178,10 @@ public final class CopyProofs {
               context.deadlineAfter(REPORT_MS));
       calls.add(
           Async.orElse(call, GetReplicasResponse.getDefaultInstance())
-              .thenAccept(
-                  answer ->
-                      reports.put(
-                          broker,
-                          Maps.uniqueIndex(answer.getReplicasList(), ReplicaReport::getGroupId))));
+              .thenAccept(answer ->
+                  reports.put(
+                      broker,
+                      Maps.uniqueIndex(answer.getReplicasList(), ReplicaReport::getGroupId))));
     }
     return Async.onTimer(context, Async.all(calls))
         .thenApply(done -> Maps.toMap(raftGroups, id -> new OtherCopies(id, without, reports)));

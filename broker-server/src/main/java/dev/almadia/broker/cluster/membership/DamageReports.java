@@ -114,10 +114,9 @@ public final class DamageReports {
                 .build(),
             Forwarder.Effect.WRITE,
             context.deadlineAfter(CALL_MS))
-        .thenAccept(
-            answer ->
-                LOG.warn(
-                    "rebuilding damaged replicas, whose data other brokers have just read: Raft groups {}",
-                    proven));
+        .thenAccept(answer ->
+            LOG.warn(
+                "rebuilding damaged replicas, whose data other brokers have just read: Raft groups {}",
+                proven));
   }
 }

@@ -149,7 +149,7 @@ public final class LeaderHandover {
                     .thenComparing(peer -> !peer.full())
                     .thenComparing(peer -> peer.matchIndex() >= view.commitIndex())
                     .thenComparing(peer -> peer.brokerId() == successor)
-                    .thenComparing(peer -> -rank(order, peer.brokerId()))
+                    .thenComparingInt(peer -> -rank(order, peer.brokerId()))
                     .thenComparingLong(PeerStatus::matchIndex)
                     .reversed())
             .map(PeerStatus::brokerId)

@@ -214,14 +214,13 @@ public final class MetadataRebuild {
                 .build(),
             Forwarder.Effect.WRITE,
             context.deadlineAfter(CALL_MS))
-        .whenComplete(
-            (answer, thrown) -> {
-              if (thrown != null) {
-                refused(Statuses.errorOf(thrown));
-              } else if (answer.getMetadataLife() > 0) {
-                granted = answer;
-              }
-            });
+        .whenComplete((answer, thrown) -> {
+          if (thrown != null) {
+            refused(Statuses.errorOf(thrown));
+          } else if (answer.getMetadataLife() > 0) {
+            granted = answer;
+          }
+        });
   }
 
   private void refused(@Nullable BrokerError error) {

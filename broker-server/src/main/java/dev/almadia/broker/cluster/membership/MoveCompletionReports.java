@@ -101,10 +101,8 @@ public final class MoveCompletionReports {
 
   private static boolean changesFactor(MetadataImage image, PartitionOfTopic placed) {
     return image.runningOperations().stream()
-        .anyMatch(
-            one ->
-                one.kind() == OperationKind.REPLICATION
-                    && one.topic().equals(placed.topic().name()));
+        .anyMatch(one ->
+            one.kind() == OperationKind.REPLICATION && one.topic().equals(placed.topic().name()));
   }
 
   private void prove(MetadataImage image, Map<Long, SettledGroup> doubted) {
@@ -117,22 +115,17 @@ public final class MoveCompletionReports {
         Async.watched(
             proofs
                 .advance(List.copyOf(doubted.keySet()), image.brokers().keySet())
-                .thenAccept(
-                    progress -> {
-                      if (!kept.containsAll(progress.needed())) {
-                        LOG.warn(
-                            "keeping the old replicas of Raft groups {}, because none of those that stay is intact",
-                            progress.needed());
-                      }
-                      kept = progress.needed();
-                      if (!progress.proven().isEmpty()) {
-                        tell(
-                            progress.proven().stream()
-                                .limit(GROUPS_MAX)
-                                .map(doubted::get)
-                                .toList());
-                      }
-                    }));
+                .thenAccept(progress -> {
+                  if (!kept.containsAll(progress.needed())) {
+                    LOG.warn(
+                        "keeping the old replicas of Raft groups {}, because none of those that stay is intact",
+                        progress.needed());
+                  }
+                  kept = progress.needed();
+                  if (!progress.proven().isEmpty()) {
+                    tell(progress.proven().stream().limit(GROUPS_MAX).map(doubted::get).toList());
+                  }
+                }));
   }
 
   private static List<Long> unsettledIn(MetadataImage image) {

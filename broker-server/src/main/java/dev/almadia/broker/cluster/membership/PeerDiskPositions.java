@@ -159,9 +159,8 @@ public final class PeerDiskPositions {
    */
   public long forgottenRound(int brokerId, String incarnation, DiskRuns disk) {
     return Stream.concat(Stream.ofNullable(known.get(brokerId)), earlier.stream())
-        .filter(
-            position ->
-                position.getBrokerId() == brokerId && position.getIncarnation().equals(incarnation))
+        .filter(position ->
+            position.getBrokerId() == brokerId && position.getIncarnation().equals(incarnation))
         .filter(position -> DiskRollbackDetector.hasForgotten(disk, position))
         .mapToLong(DiskPosition::getSyncedRound)
         .max()

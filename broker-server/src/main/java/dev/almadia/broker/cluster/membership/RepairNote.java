@@ -67,10 +67,9 @@ public final class RepairNote {
    */
   public static boolean knowsOthers(BrokerIdentity identity, MetadataImage image) {
     return PeerDiskPositions.storedOn(identity).stream()
-        .anyMatch(
-            peer ->
-                image.brokers().containsKey(peer.getBrokerId())
-                    || !image.givenUp().containsKey(peer.getBrokerId()));
+        .anyMatch(peer ->
+            image.brokers().containsKey(peer.getBrokerId())
+                || !image.givenUp().containsKey(peer.getBrokerId()));
   }
 
   private void indexForgotten() {
@@ -121,14 +120,13 @@ public final class RepairNote {
     RepairState.Builder checked = state.toBuilder().setUnchecked(false);
     image
         .partitionsByRaftGroup()
-        .forEach(
-            (raftGroupId, placed) -> {
-              int wanted = placed.partition().replicaOn(brokerId);
-              if (wanted != 0 && wanted != stored.getOrDefault(raftGroupId, 0)) {
-                checked.addForgotten(
-                    LostReplica.newBuilder().setGroupId(raftGroupId).setReplicaId(wanted));
-              }
-            });
+        .forEach((raftGroupId, placed) -> {
+          int wanted = placed.partition().replicaOn(brokerId);
+          if (wanted != 0 && wanted != stored.getOrDefault(raftGroupId, 0)) {
+            checked.addForgotten(
+                LostReplica.newBuilder().setGroupId(raftGroupId).setReplicaId(wanted));
+          }
+        });
     state = checked.build();
     indexForgotten();
     // If this is never saved, the next start checks again, which is safe.

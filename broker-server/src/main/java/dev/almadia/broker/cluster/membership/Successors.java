@@ -33,13 +33,12 @@ public final class Successors {
 
     Async.detach(
         choose(raftGroupId, context.brokerId(), brokerIds, motive)
-            .thenAccept(
-                chosen -> {
-                  GroupView now = context.raft().view(raftGroupId);
-                  if (chosen != 0 && now != null && now.leadsIn(before.term())) {
-                    context.raft().transferLeadership(raftGroupId, chosen);
-                  }
-                }));
+            .thenAccept(chosen -> {
+              GroupView now = context.raft().view(raftGroupId);
+              if (chosen != 0 && now != null && now.leadsIn(before.term())) {
+                context.raft().transferLeadership(raftGroupId, chosen);
+              }
+            }));
   }
 
   /** The first of these brokers that may take over from the leader; 0 if none may. */
@@ -50,17 +49,15 @@ public final class Successors {
     }
 
     return fitnessOf(raftGroupId, brokerIds.get(0))
-        .thenCompose(
-            next ->
-                next.maySucceed(Fitness.INTACT, motive)
-                    ? CompletableFuture.completedFuture(true)
-                    : fitnessOf(raftGroupId, leader)
-                        .thenApply(present -> next.maySucceed(present, motive)))
-        .thenCompose(
-            isFit ->
-                isFit
-                    ? CompletableFuture.completedFuture(brokerIds.get(0))
-                    : choose(raftGroupId, leader, brokerIds.subList(1, brokerIds.size()), motive));
+        .thenCompose(next ->
+            next.maySucceed(Fitness.INTACT, motive)
+                ? CompletableFuture.completedFuture(true)
+                : fitnessOf(raftGroupId, leader)
+                    .thenApply(present -> next.maySucceed(present, motive)))
+        .thenCompose(isFit ->
+            isFit
+                ? CompletableFuture.completedFuture(brokerIds.get(0))
+                : choose(raftGroupId, leader, brokerIds.subList(1, brokerIds.size()), motive));
   }
 
   private CompletableFuture<Fitness> fitnessOf(long raftGroupId, int brokerId) {

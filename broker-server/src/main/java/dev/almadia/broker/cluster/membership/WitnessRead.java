@@ -110,19 +110,18 @@ final class WitnessRead {
             .setToIndex(toIndex);
     Deadline quick = context.deadlineAfter(STEP_MS);
     return call(BrokerServiceGrpc.getDigestReplicaMethod(), request.build(), CALL_MS)
-        .thenApply(
-            digest -> {
-              if (digest.isRefused()) {
-                return failed(digest.error().message());
-              }
-              nextIndex = toIndex + 1;
-              stepEntries =
-                  quick.isExpired()
-                      ? Math.max(STEP_ENTRIES_MIN, stepEntries / 2)
-                      : Math.min(STEP_ENTRIES_MAX, stepEntries * 2);
-              valid = context.deadlineAfter(VALID_MS);
-              return true;
-            });
+        .thenApply(digest -> {
+          if (digest.isRefused()) {
+            return failed(digest.error().message());
+          }
+          nextIndex = toIndex + 1;
+          stepEntries =
+              quick.isExpired()
+                  ? Math.max(STEP_ENTRIES_MIN, stepEntries / 2)
+                  : Math.min(STEP_ENTRIES_MAX, stepEntries * 2);
+          valid = context.deadlineAfter(VALID_MS);
+          return true;
+        });
   }
 
   private CompletableFuture<Boolean> readSegments() {
@@ -130,17 +129,15 @@ final class WitnessRead {
             BrokerServiceGrpc.getCheckSegmentsMethod(),
             CheckSegmentsRequest.newBuilder().setGroupId(raftGroupId).build(),
             CALL_MS + report.getSegments().getBytes() / SEGMENT_BYTES_PER_MS)
-        .thenApply(
-            check -> {
-              if (check.isRefused() || !check.value().getProblem().isEmpty()) {
-                return failed(
-                    check.isRefused() ? check.error().message() : check.value().getProblem());
-              }
-              // A replica that has just restarted may not have its list yet.
-              hasReadSegments = check.value().getSegments() > 0;
-              valid = context.deadlineAfter(VALID_MS);
-              return hasReadSegments;
-            });
+        .thenApply(check -> {
+          if (check.isRefused() || !check.value().getProblem().isEmpty()) {
+            return failed(check.isRefused() ? check.error().message() : check.value().getProblem());
+          }
+          // A replica that has just restarted may not have its list yet.
+          hasReadSegments = check.value().getSegments() > 0;
+          valid = context.deadlineAfter(VALID_MS);
+          return hasReadSegments;
+        });
   }
 
   private boolean failed(String why) {

@@ -118,16 +118,15 @@ public final class LoadSampler {
     Map<Long, Volume> active = new HashMap<>();
     traffic
         .byTopic()
-        .forEach(
-            (name, counts) -> {
-              Volume now = volumeOf(counts);
-              counted.put(name, now);
-              Volume grown = now.since(topics.getOrDefault(name, Volume.NONE));
-              TopicImage topic = grown.equals(Volume.NONE) ? null : context.image().topic(name);
-              if (topic != null) {
-                active.put(topic.topicId(), grown);
-              }
-            });
+        .forEach((name, counts) -> {
+          Volume now = volumeOf(counts);
+          counted.put(name, now);
+          Volume grown = now.since(topics.getOrDefault(name, Volume.NONE));
+          TopicImage topic = grown.equals(Volume.NONE) ? null : context.image().topic(name);
+          if (topic != null) {
+            active.put(topic.topicId(), grown);
+          }
+        });
     topics = counted;
     return active;
   }

@@ -50,9 +50,8 @@ record MeterReading(
             .setStalledMembers((int) stalledMembers)
             .setTransactionsExpired(expiredTransactions > tenMinutesAgo.expiredTransactions)
             .setTransactionRecordsLost(lostRecords > tenMinutesAgo.lostRecords);
-    refusals.forEach(
-        (reason, count) ->
-            report.putRefusals(reason, count - minuteAgo.refusals.getOrDefault(reason, 0L)));
+    refusals.forEach((reason, count) ->
+        report.putRefusals(reason, count - minuteAgo.refusals.getOrDefault(reason, 0L)));
     return report;
   }
 

@@ -83,12 +83,11 @@ public final class MissingTopics {
         .removeIf(
             one -> nowNanos - one.getValue().lastNanos > FORGET_NANOS || exists.test(one.getKey()));
     Map<String, String> clients = new TreeMap<>();
-    demands.forEach(
-        (topic, demand) -> {
-          if (demand.requests == REQUESTS_MIN && clients.size() < NAMED_MAX) {
-            clients.put(topic, demand.clientId);
-          }
-        });
+    demands.forEach((topic, demand) -> {
+      if (demand.requests == REQUESTS_MIN && clients.size() < NAMED_MAX) {
+        clients.put(topic, demand.clientId);
+      }
+    });
     return clients;
   }
 }

@@ -107,13 +107,12 @@ public final class MonitorQueries {
       return CompletableFuture.completedFuture(settings);
     }
     return askOther(brokerId, ClusterServiceGrpc.getGetSettingsMethod(), request)
-        .exceptionallyCompose(
-            thrown -> {
-              BrokerError error = Async.errorOf(thrown);
-              // The forwarder assumes that it calls a leader.
-              return Async.refused(
-                  error.reason() == ErrorReason.ERROR_REASON_NO_LEADER ? silent(brokerId) : error);
-            });
+        .exceptionallyCompose(thrown -> {
+          BrokerError error = Async.errorOf(thrown);
+          // The forwarder assumes that it calls a leader.
+          return Async.refused(
+              error.reason() == ErrorReason.ERROR_REASON_NO_LEADER ? silent(brokerId) : error);
+        });
   }
 
   /** Throws if there is no such broker. */
@@ -159,12 +158,9 @@ public final class MonitorQueries {
     String code = Explanations.normalize(request.getCode());
     return Explanations.find(code)
         .map(entry -> ExplainResponse.newBuilder().setCode(code).setText(entry.text()).build())
-        .orElseThrow(
-            () ->
-                new BrokerException(
-                    Errors.invalid(
-                        "code",
-                        request.getCode(),
-                        "must be the code of a finding, blocker or error")));
+        .orElseThrow(() ->
+            new BrokerException(
+                Errors.invalid(
+                    "code", request.getCode(), "must be the code of a finding, blocker or error")));
   }
 }

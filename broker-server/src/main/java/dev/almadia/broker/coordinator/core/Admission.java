@@ -179,11 +179,10 @@ public final class Admission {
         ? Decision.ok()
         : capacity
             .reserve(growth)
-            .map(
-                release -> {
-                  reservations.add(release);
-                  return Ok.OK;
-                });
+            .map(release -> {
+              reservations.add(release);
+              return Ok.OK;
+            });
   }
 
   /** The entry to append; null if the command is refused. */

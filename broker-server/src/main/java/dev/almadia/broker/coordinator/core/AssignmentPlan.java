@@ -88,15 +88,14 @@ final class AssignmentPlan {
       MemberRecord member = members.get(position);
       memberIndexes.put(member.getJoin().getMemberId(), position);
       List<Integer> those =
-          readers.computeIfAbsent(Subscription.of(member.getJoin()), unused -> new ArrayList<>());
+          readers.computeIfAbsent(Subscription.of(member.getJoin()), _ -> new ArrayList<>());
       those.add(position);
     }
-    readers.forEach(
-        (subscription, those) -> {
-          int number = membersBySubscription.size();
-          membersBySubscription.add(those);
-          subscription.among(image).forEach(topic -> addTopic(topic, number));
-        });
+    readers.forEach((subscription, those) -> {
+      int number = membersBySubscription.size();
+      membersBySubscription.add(those);
+      subscription.among(image).forEach(topic -> addTopic(topic, number));
+    });
     keepWithinLimit();
   }
 
@@ -107,7 +106,7 @@ final class AssignmentPlan {
     topics
         .computeIfAbsent(
             topic.topicId(),
-            unused -> new ReadTopic(topic, new ArrayList<>(), new int[topic.partitions().size()]))
+            _ -> new ReadTopic(topic, new ArrayList<>(), new int[topic.partitions().size()]))
         .subscriptions()
         .add(subscription);
   }
@@ -116,12 +115,9 @@ final class AssignmentPlan {
     var allowance = PartitionAllowance.of(topics.values().stream().map(ReadTopic::topic).toList());
     leftOut = allowance.leftOut();
     topics.keySet().retainAll(allowance.counts().keySet());
-    topics.replaceAll(
-        (id, read) ->
-            new ReadTopic(
-                read.topic(),
-                read.subscriptions(),
-                new int[allowance.counts().getOrDefault(id, 0)]));
+    topics.replaceAll((id, read) ->
+        new ReadTopic(
+            read.topic(), read.subscriptions(), new int[allowance.counts().getOrDefault(id, 0)]));
   }
 
   /**
@@ -159,7 +155,7 @@ final class AssignmentPlan {
           pools
               .computeIfAbsent(
                   new PoolKey(read.subscriptions(), zones.contains(zone) ? zone : ""),
-                  unused -> new ArrayList<>())
+                  _ -> new ArrayList<>())
               .add(new Open(read, number, holder));
         }
       }

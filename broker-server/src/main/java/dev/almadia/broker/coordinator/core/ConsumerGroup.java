@@ -278,18 +278,16 @@ final class ConsumerGroup implements StoredGroup {
   /** Whether a reset with this request id was done lately. */
   boolean knowsReset(String requestId, long timeMs) {
     return resets.stream()
-        .anyMatch(
-            one ->
-                one.getRequestId().equals(requestId)
-                    && one.getTimeMs() + FrozenLimits.RESET_KNOWN_MS > timeMs);
+        .anyMatch(one ->
+            one.getRequestId().equals(requestId)
+                && one.getTimeMs() + FrozenLimits.RESET_KNOWN_MS > timeMs);
   }
 
   /** Records the request id of a completed reset. */
   void remember(String requestId, long timeMs) {
-    resets.removeIf(
-        one ->
-            one.getRequestId().equals(requestId)
-                || one.getTimeMs() + FrozenLimits.RESET_KNOWN_MS <= timeMs);
+    resets.removeIf(one ->
+        one.getRequestId().equals(requestId)
+            || one.getTimeMs() + FrozenLimits.RESET_KNOWN_MS <= timeMs);
     resets.add(DoneReset.newBuilder().setRequestId(requestId).setTimeMs(timeMs).build());
     if (resets.size() > FrozenLimits.RESETS_OF_GROUP_MAX) {
       resets.remove();

@@ -114,16 +114,15 @@ record ConsumerProtocol(ConsumerGroup group) implements GroupProtocol {
       for (KafkaPartitions topic : member.getAssignment().getTopicsList()) {
         topic
             .getPartitionsList()
-            .forEach(
-                number ->
-                    members()
-                        .grant(
-                            GroupSource.newBuilder()
-                                .setTopicId(topic.getTopicId())
-                                .setTopic(topic.getTopic())
-                                .setPartition(number)
-                                .build(),
-                            key));
+            .forEach(number ->
+                members()
+                    .grant(
+                        GroupSource.newBuilder()
+                            .setTopicId(topic.getTopicId())
+                            .setTopic(topic.getTopic())
+                            .setPartition(number)
+                            .build(),
+                        key));
       }
       members().tell(key, Math.max(1, generation.getGeneration()));
     }
@@ -151,11 +150,10 @@ record ConsumerProtocol(ConsumerGroup group) implements GroupProtocol {
             .setGeneration(epoch())
             .setProtocolType(KafkaGroup.CONSUMER)
             .setProtocol(protocol);
-    all.forEach(
-        member ->
-            generation.addMembers(
-                member.getJoin().getKafka().getClassic().toBuilder()
-                    .setAssignment(toldOf(member, partition -> true))));
+    all.forEach(member ->
+        generation.addMembers(
+            member.getJoin().getKafka().getClassic().toBuilder()
+                .setAssignment(toldOf(member, partition -> true))));
     all.forEach(member -> members().remove(member.getJoin().getMemberId(), "left", index));
     group.store(generation.build(), index);
   }

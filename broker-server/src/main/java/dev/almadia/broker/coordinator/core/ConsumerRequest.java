@@ -349,7 +349,7 @@ final class ConsumerRequest {
       // It has replaced the last member of the other kind, so the group is classic again.
       return GroupCode.REBALANCE_IN_PROGRESS.response(joining.getIdentity().getMemberId());
     }
-    boolean unused = reconcile(member, index);
+    boolean _ = reconcile(member, index);
     return KafkaGroupResponse.newBuilder()
         .setMemberId(joining.getIdentity().getMemberId())
         .setGroup(generationOf(current(member)))
@@ -427,22 +427,20 @@ final class ConsumerRequest {
   private long ownedAmong(List<PartitionRecord> partitions) {
     Map<String, Set<Integer>> byTopic = new HashMap<>();
     owned()
-        .forEach(
-            topic ->
-                byTopic
-                    .computeIfAbsent(
-                        request.hasJoin() ? topic.getTopic() : Long.toString(topic.getTopicId()),
-                        name -> new HashSet<>())
-                    .addAll(topic.getPartitionsList()));
+        .forEach(topic ->
+            byTopic
+                .computeIfAbsent(
+                    request.hasJoin() ? topic.getTopic() : Long.toString(topic.getTopicId()),
+                    name -> new HashSet<>())
+                .addAll(topic.getPartitionsList()));
     return partitions.stream()
         .map(PartitionRecord::getSource)
-        .filter(
-            source ->
-                byTopic
-                    .getOrDefault(
-                        request.hasJoin() ? source.getTopic() : Long.toString(source.getTopicId()),
-                        Set.of())
-                    .contains(source.getPartition()))
+        .filter(source ->
+            byTopic
+                .getOrDefault(
+                    request.hasJoin() ? source.getTopic() : Long.toString(source.getTopicId()),
+                    Set.of())
+                .contains(source.getPartition()))
         .count();
   }
 }

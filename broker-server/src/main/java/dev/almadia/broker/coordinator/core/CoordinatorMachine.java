@@ -264,12 +264,11 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   public List<OpenKafkaTransaction> holding() {
     return table.store().unpacked().stream()
         .flatMap(group -> group.held().all().stream())
-        .map(
-            held ->
-                OpenKafkaTransaction.newBuilder()
-                    .setId(held.getTransactionId())
-                    .setProducerId(held.getProducerId())
-                    .build())
+        .map(held ->
+            OpenKafkaTransaction.newBuilder()
+                .setId(held.getTransactionId())
+                .setProducerId(held.getProducerId())
+                .build())
         .distinct()
         .toList();
   }

@@ -139,13 +139,10 @@ final class GroupOffsets {
     records.forEach(record -> sorted.put(PartitionKey.of(record.getSource()), record));
     Map<PartitionKey, List<PartitionRecord>> byBlock = new LinkedHashMap<>();
     GroupOffsets offsets = new GroupOffsets();
-    sorted.forEach(
-        (key, record) -> {
-          byBlock
-              .computeIfAbsent(OffsetBlocks.startOf(key), start -> new ArrayList<>())
-              .add(record);
-          offsets.count(record, 1);
-        });
+    sorted.forEach((key, record) -> {
+      byBlock.computeIfAbsent(OffsetBlocks.startOf(key), start -> new ArrayList<>()).add(record);
+      offsets.count(record, 1);
+    });
     offsets.blocks = byBlock.values().stream().map(OffsetBlocks::of).toArray(byte[][]::new);
     for (byte[] block : offsets.blocks) {
       offsets.heapBytes += OffsetBlocks.heapBytesOf(block);

@@ -165,7 +165,7 @@ public final class GroupReconciler {
     while (names.hasNext() && work < WORK_PER_TURN) {
       String name = names.next();
       names.remove();
-      GroupTimers timers = timersByGroup.computeIfAbsent(name, unused -> new GroupTimers());
+      GroupTimers timers = timersByGroup.computeIfAbsent(name, _ -> new GroupTimers());
       dues.remove(new Due(timers.dueMs(), name));
       ConsumerGroup group = machine.find(name);
       if (group == null) {
@@ -186,9 +186,8 @@ public final class GroupReconciler {
       }
     }
     // Classic members that are still joining are not in the replicated state yet.
-    commands.removeIf(
-        command ->
-            command.hasExpire() && machine.table().usage().hasLedMembers(command.getGroup()));
+    commands.removeIf(command ->
+        command.hasExpire() && machine.table().usage().hasLedMembers(command.getGroup()));
     return commands;
   }
 
@@ -222,6 +221,7 @@ public final class GroupReconciler {
    * Whether topics or partitions were added, removed, or released by a restore. Replica moves do
    * not count.
    */
+  @SuppressWarnings("ReferenceEquality")
   private boolean topicsChanged(Map<String, TopicImage> present) {
     if (present == topics) {
       return false;

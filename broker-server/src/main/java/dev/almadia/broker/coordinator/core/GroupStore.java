@@ -135,13 +135,12 @@ final class GroupStore {
                 Comparator.comparingLong(
                     (Map.Entry<String, StoredGroup> one) -> one.getValue().activeTimeMs())))
         .forEach(one -> names.add(one.getKey()));
-    groups.forEach(
-        (name, group) -> {
-          long activeMs = group.activeTimeMs();
-          if (activeMs > nowMs - IN_USE_MS && activeMs > group.createTimeMs() + LASTING_MS) {
-            names.add(name);
-          }
-        });
+    groups.forEach((name, group) -> {
+      long activeMs = group.activeTimeMs();
+      if (activeMs > nowMs - IN_USE_MS && activeMs > group.createTimeMs() + LASTING_MS) {
+        names.add(name);
+      }
+    });
     return names;
   }
 
@@ -149,13 +148,12 @@ final class GroupStore {
   byte[] checkpoint(GroupsState rest) {
     // Encoded messages that follow each other are one message with all their fields.
     List<byte[]> parts = new ArrayList<>(groups.size() + 1);
-    groups.forEach(
-        (name, group) ->
-            parts.add(
-                GroupsState.newBuilder()
-                    .addGroups(unpack(name, group).record())
-                    .build()
-                    .toByteArray()));
+    groups.forEach((name, group) ->
+        parts.add(
+            GroupsState.newBuilder()
+                .addGroups(unpack(name, group).record())
+                .build()
+                .toByteArray()));
     parts.add(rest.toByteArray());
     return Bytes.concat(parts.toArray(byte[][]::new));
   }

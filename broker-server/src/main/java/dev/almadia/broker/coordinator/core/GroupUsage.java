@@ -109,7 +109,7 @@ final class GroupUsage {
   /** Follows a change of the replicated group, which counted so much before. */
   void update(String name, String principal, Counted before) {
     if (!principal.isEmpty()) {
-      led.computeIfPresent(name, (unused, members) -> new Led(principal, members.bytes));
+      led.computeIfPresent(name, (_, members) -> new Led(principal, members.bytes));
     }
     Counted after = of(name);
     if (!after.equals(before)) {

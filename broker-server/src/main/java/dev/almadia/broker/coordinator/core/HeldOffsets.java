@@ -42,10 +42,9 @@ final class HeldOffsets {
   /** Adds offsets of one transaction, in place of its earlier ones for those partitions. */
   void hold(List<HeldOffset> offsets) {
     Set<PartitionKey> keys = offsets.stream().map(HeldOffsets::keyOf).collect(Collectors.toSet());
-    removeIf(
-        one ->
-            keys.contains(keyOf(one))
-                && one.getTransactionId().equals(offsets.get(0).getTransactionId()));
+    removeIf(one ->
+        keys.contains(keyOf(one))
+            && one.getTransactionId().equals(offsets.get(0).getTransactionId()));
     restore(offsets);
   }
 
@@ -63,25 +62,23 @@ final class HeldOffsets {
   List<PartitionRecord> end(String transactionId, boolean isCommit) {
     Map<PartitionKey, PartitionRecord> set = new TreeMap<>();
     Collections.reverse(held);
-    removeIf(
-        one -> {
-          boolean isOwn = one.getTransactionId().equals(transactionId);
-          if (isOwn && isCommit) {
-            set.put(keyOf(one), one.getOffset());
-          }
-          return isOwn || set.containsKey(keyOf(one));
-        });
+    removeIf(one -> {
+      boolean isOwn = one.getTransactionId().equals(transactionId);
+      if (isOwn && isCommit) {
+        set.put(keyOf(one), one.getOffset());
+      }
+      return isOwn || set.containsKey(keyOf(one));
+    });
     Collections.reverse(held);
     return List.copyOf(set.values());
   }
 
   private void removeIf(Predicate<HeldOffset> isGone) {
-    held.removeIf(
-        one -> {
-          boolean goes = isGone.test(one);
-          bytes -= goes ? bytesOf(one) : 0;
-          return goes;
-        });
+    held.removeIf(one -> {
+      boolean goes = isGone.test(one);
+      bytes -= goes ? bytesOf(one) : 0;
+      return goes;
+    });
   }
 
   private static PartitionKey keyOf(HeldOffset offset) {

@@ -206,13 +206,12 @@ final class KafkaChange {
     String id = sender.getConfirmed().getId();
     List<HeldOffset> held =
         records.stream()
-            .map(
-                record ->
-                    HeldOffset.newBuilder()
-                        .setTransactionId(id)
-                        .setProducerId(sender.getProducerId())
-                        .setOffset(record)
-                        .build())
+            .map(record ->
+                HeldOffset.newBuilder()
+                    .setTransactionId(id)
+                    .setProducerId(sender.getProducerId())
+                    .setOffset(record)
+                    .build())
             .toList();
     // The room between the two limits keeps the transactions of a full coordinator running.
     if (group.held().all().size() + held.size() > 2 * FrozenLimits.PARTITIONS_OF_GROUP_MAX

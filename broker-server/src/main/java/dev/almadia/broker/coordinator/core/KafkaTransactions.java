@@ -90,9 +90,8 @@ public final class KafkaTransactions {
   TransactionalIdsState state() {
     TransactionalIdsState.Builder state = TransactionalIdsState.newBuilder();
     ids.all().forEach(id -> state.addIds(withParticipants(id)));
-    outcomes.forEach(
-        (id, isCommitted) ->
-            state.addOutcomes(id.high()).addOutcomes(id.low()).addOutcomes(isCommitted ? 1 : 0));
+    outcomes.forEach((id, isCommitted) ->
+        state.addOutcomes(id.high()).addOutcomes(id.low()).addOutcomes(isCommitted ? 1 : 0));
     return state.build();
   }
 

@@ -98,12 +98,11 @@ final class NativeProtocol implements GroupProtocol {
     kept.getPartitionsList().stream()
         .filter(
             partition -> !partition.getMemberId().isEmpty() || !GroupOffsets.isStored(partition))
-        .forEach(
-            partition ->
-                put(
-                    withOwner(
-                        PartitionRecord.newBuilder().setSource(partition.getSource()).build(),
-                        partition)));
+        .forEach(partition ->
+            put(
+                withOwner(
+                    PartitionRecord.newBuilder().setSource(partition.getSource()).build(),
+                    partition)));
   }
 
   /** Adds its state to a checkpoint, except the owners. */
@@ -441,7 +440,7 @@ final class NativeProtocol implements GroupProtocol {
 
   private void own(String memberId, PartitionKey key) {
     if (!memberId.isEmpty()) {
-      partitionsByMember.computeIfAbsent(memberId, unused -> new TreeSet<>()).add(key);
+      partitionsByMember.computeIfAbsent(memberId, _ -> new TreeSet<>()).add(key);
     }
   }
 

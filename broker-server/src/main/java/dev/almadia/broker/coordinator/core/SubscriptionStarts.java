@@ -72,12 +72,11 @@ final class SubscriptionStarts {
 
   List<SubscriptionStart> records() {
     return revisions.entrySet().stream()
-        .map(
-            one ->
-                SubscriptionStart.newBuilder()
-                    .setTopic(one.getKey())
-                    .setMetadataRevision(one.getValue())
-                    .build())
+        .map(one ->
+            SubscriptionStart.newBuilder()
+                .setTopic(one.getKey())
+                .setMetadataRevision(one.getValue())
+                .build())
         .toList();
   }
 

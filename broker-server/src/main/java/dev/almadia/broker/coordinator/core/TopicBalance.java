@@ -123,7 +123,7 @@ final class TopicBalance {
   private void give(Slot slot, int member) {
     if (slot.owner != NOBODY) {
       slotsByMember.get(slot.owner).remove(slot);
-      slot.topic.counts.compute(slot.owner, (unused, count) -> count == 1 ? null : count - 1);
+      slot.topic.counts.compute(slot.owner, (_, count) -> count == 1 ? null : count - 1);
     }
     slot.owner = member;
     if (member != NOBODY) {
@@ -141,7 +141,7 @@ final class TopicBalance {
     List<Integer> readers = pools.get(pool).readers();
     Map<Integer, List<Slot>> held = new HashMap<>();
     for (Slot slot : slotsByPool.get(pool)) {
-      held.computeIfAbsent(slot.owner, unused -> new ArrayList<>()).add(slot);
+      held.computeIfAbsent(slot.owner, _ -> new ArrayList<>()).add(slot);
     }
     Map<Integer, Integer> room = new HashMap<>();
     Deque<Integer> takers = new ArrayDeque<>();

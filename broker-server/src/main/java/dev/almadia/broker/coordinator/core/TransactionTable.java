@@ -289,13 +289,12 @@ public final class TransactionTable {
   public List<ProducerNote> notes() {
     return producers.values().stream()
         .filter(one -> !one.getNote().isEmpty())
-        .map(
-            one ->
-                ProducerNote.newBuilder()
-                    .setProducerId(one.getProducerId())
-                    .setNote(one.getNote())
-                    .setUsedMs(one.getUsedMs())
-                    .build())
+        .map(one ->
+            ProducerNote.newBuilder()
+                .setProducerId(one.getProducerId())
+                .setNote(one.getNote())
+                .setUsedMs(one.getUsedMs())
+                .build())
         .toList();
   }
 

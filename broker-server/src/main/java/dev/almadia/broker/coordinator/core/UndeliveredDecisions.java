@@ -68,8 +68,8 @@ public final class UndeliveredDecisions {
 
   /** Adds a part after all earlier decisions. */
   public void add(DecisionPart part) {
-    queues.computeIfAbsent(part.getParticipant(), unused -> new ArrayDeque<>()).addLast(part);
-    pending.computeIfAbsent(part.getId(), unused -> new TreeSet<>()).add(part.getParticipant());
+    queues.computeIfAbsent(part.getParticipant(), _ -> new ArrayDeque<>()).addLast(part);
+    pending.computeIfAbsent(part.getId(), _ -> new TreeSet<>()).add(part.getParticipant());
     count(part, 1);
     if (part.hasMarker() && !part.getMarker().getCommit()) {
       aborted.add(part.getId());

@@ -171,12 +171,11 @@ final class CommitHandler {
       return Decision.refuse(stale(sessionId));
     }
     return check(offset, partition, isFirst)
-        .map(
-            ok ->
-                partition
-                    .commitOf(partition.toCommit(offset.getNextOffset()), context.broker().image())
-                    .setNote(offset.getNote())
-                    .build());
+        .map(ok ->
+            partition
+                .commitOf(partition.toCommit(offset.getNextOffset()), context.broker().image())
+                .setNote(offset.getNote())
+                .build());
   }
 
   private OffsetToCommit skippedOffset(OwnedPartition partition) {

@@ -133,40 +133,38 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
   /** A client that closes its side leaves the group. */
   @Override
   public void onCompleted() {
-    executor.execute(
-        () -> {
-          halfClosed = true;
-          if (state == State.NEW) {
-            complete();
-          } else if (member != null) {
-            member.halfClosed();
-          }
-        });
+    executor.execute(() -> {
+      halfClosed = true;
+      if (state == State.NEW) {
+        complete();
+      } else if (member != null) {
+        member.halfClosed();
+      }
+    });
   }
 
   /** To be called a few times a second. */
   void tick() {
-    executor.execute(
-        () -> {
-          if (state != State.OPEN || member == null) {
-            endIfStopping();
-            return;
-          }
-          GoingAway message = goAway.turn();
-          if (message != null) {
-            outbox.send(OpaqueConsumeResponse.newBuilder().setGoingAway(message).build());
-          } else if (goAway.isOver()) {
-            fail(Errors.stopping(broker.brokerId()));
-            return;
-          }
-          if (!owesRequest && member.isTimedOut(broker.nanoTime() - requestedNanos)) {
-            fail(member.fenced("expired"));
-            return;
-          }
-          member.tick();
-          stalled = member.isStalled();
-          requestNext();
-        });
+    executor.execute(() -> {
+      if (state != State.OPEN || member == null) {
+        endIfStopping();
+        return;
+      }
+      GoingAway message = goAway.turn();
+      if (message != null) {
+        outbox.send(OpaqueConsumeResponse.newBuilder().setGoingAway(message).build());
+      } else if (goAway.isOver()) {
+        fail(Errors.stopping(broker.brokerId()));
+        return;
+      }
+      if (!owesRequest && member.isTimedOut(broker.nanoTime() - requestedNanos)) {
+        fail(member.fenced("expired"));
+        return;
+      }
+      member.tick();
+      stalled = member.isStalled();
+      requestNext();
+    });
   }
 
   /** A stopping broker ends a stream that has not joined: no coordinator may be left to answer. */
@@ -219,11 +217,10 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
     Async.whenDone(
         broker.metadataBarrier(broker.deadlineAfter(BARRIER_MS)),
         (passed, thrown) ->
-            executor.handOff(
-                () -> {
-                  mayLackTopics = thrown != null;
-                  begin(context, isNamed);
-                }));
+            executor.handOff(() -> {
+              mayLackTopics = thrown != null;
+              begin(context, isNamed);
+            }));
   }
 
   private List<String> missingTopics(ConsumeOpen options) {

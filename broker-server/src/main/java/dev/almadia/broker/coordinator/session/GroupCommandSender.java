@@ -64,11 +64,10 @@ final class GroupCommandSender {
       boolean mayBeDone) {}
 
   private void change(Change change) {
-    context.run(
-        () ->
-            Async.whenDone(
-                calls.change(change.command(), null),
-                (result, thrown) -> answered(change, result, thrown)));
+    context.run(() ->
+        Async.whenDone(
+            calls.change(change.command(), null),
+            (result, thrown) -> answered(change, result, thrown)));
   }
 
   private void answered(Change change, @Nullable GroupResult result, @Nullable Throwable thrown) {

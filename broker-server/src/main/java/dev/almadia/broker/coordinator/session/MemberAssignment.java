@@ -181,12 +181,11 @@ final class MemberAssignment {
   private void retryStart(OwnedPartition partition, Runnable step) {
     context
         .executor()
-        .afterBackoff(
-            () -> {
-              if (partition.is(Phase.STARTING)) {
-                step.run();
-              }
-            });
+        .afterBackoff(() -> {
+          if (partition.is(Phase.STARTING)) {
+            step.run();
+          }
+        });
   }
 
   /**

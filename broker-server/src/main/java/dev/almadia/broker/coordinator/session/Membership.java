@@ -136,11 +136,10 @@ final class Membership {
             .setStalled(listener.isStalled())
             .addAllRevokingSessionIds(listener.revokingIds())
             .build();
-    callContext.run(
-        () ->
-            Async.whenDone(
-                calls.watch(request),
-                (answer, thrown) -> executor.handOff(() -> watched(sentNanos, answer, thrown))));
+    callContext.run(() ->
+        Async.whenDone(
+            calls.watch(request),
+            (answer, thrown) -> executor.handOff(() -> watched(sentNanos, answer, thrown))));
   }
 
   private void watched(
@@ -235,12 +234,11 @@ final class Membership {
 
   /** Ends the session with an error that a retry would meet again. */
   void fail(BrokerError error) {
-    executor.handOff(
-        () -> {
-          if (!ended) {
-            listener.over(error);
-          }
-        });
+    executor.handOff(() -> {
+      if (!ended) {
+        listener.over(error);
+      }
+    });
   }
 
   /** Stops watching and sending. Responses to calls in flight are ignored. */

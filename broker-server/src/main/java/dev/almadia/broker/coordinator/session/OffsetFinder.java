@@ -43,12 +43,11 @@ final class OffsetFinder {
       Consumer<BrokerError> failed) {
     Consumer<Runnable> ifNeeded =
         step ->
-            executor.handOff(
-                () -> {
-                  if (wanted.getAsBoolean()) {
-                    step.run();
-                  }
-                });
+            executor.handOff(() -> {
+              if (wanted.getAsBoolean()) {
+                step.run();
+              }
+            });
     Consumer<BrokerError> refused =
         error -> {
           if (Retryable.isForRepeatable(error)) {

@@ -81,14 +81,13 @@ final class TransactionCommits {
                     .setRecordCount(sent.getRecordCount())
                     .build())
             .then(records -> withOffsets(records, sent));
-    membership.transaction(
-        () -> {
-          if (checked.isRefused()) {
-            endLater(commit, Decision.refuse(checked.error()));
-          } else {
-            decide(commit, fromCommitted(checked.value()));
-          }
-        });
+    membership.transaction(() -> {
+      if (checked.isRefused()) {
+        endLater(commit, Decision.refuse(checked.error()));
+      } else {
+        decide(commit, fromCommitted(checked.value()));
+      }
+    });
   }
 
   private Decision<TransactionCommit.Builder> withOffsets(
@@ -186,11 +185,10 @@ final class TransactionCommits {
   private void endLater(Pending commit, Decision<ConsumeCommitted.Builder> outcome) {
     context
         .executor()
-        .handOff(
-            () -> {
-              commit.outcome = outcome;
-              answerInOrder();
-            });
+        .handOff(() -> {
+          commit.outcome = outcome;
+          answerInOrder();
+        });
   }
 
   private void answerInOrder() {

@@ -94,12 +94,11 @@ final class AtomicProduceHandler {
         BeginTransactionRequest.newBuilder().setGroup(request.getGroup());
     List<TopicPartition> targets =
         parts.stream()
-            .map(
-                part ->
-                    TopicPartition.newBuilder()
-                        .setTopic(part.getTopic())
-                        .setPartition(part.getPartition())
-                        .build())
+            .map(part ->
+                TopicPartition.newBuilder()
+                    .setTopic(part.getTopic())
+                    .setPartition(part.getPartition())
+                    .build())
             .distinct()
             .toList();
     boolean isOnly =
@@ -128,10 +127,9 @@ final class AtomicProduceHandler {
       ByteString handle,
       CallContext call) {
     return commitIn(layoutsOf(parts).get(0), request, parts, handle, call)
-        .exceptionallyCompose(
-            thrown ->
-                committedLayout(layoutsOf(parts).iterator(), request, thrown, call)
-                    .thenCompose(layout -> commitIn(layout, request, parts, handle, call)));
+        .exceptionallyCompose(thrown ->
+            committedLayout(layoutsOf(parts).iterator(), request, thrown, call)
+                .thenCompose(layout -> commitIn(layout, request, parts, handle, call)));
   }
 
   /**
@@ -174,20 +172,18 @@ final class AtomicProduceHandler {
         parts.stream().map(part -> part.toBuilder().setTransaction(handle).build()).toList();
     return producer
         .produceAll(staged, layout, true, call)
-        .exceptionallyCompose(
-            thrown -> {
-              BrokerError error = Statuses.errorOf(thrown);
-              if (error == null || error.reason() != ErrorReason.ERROR_REASON_SCHEMA_MISMATCH) {
-                return CompletableFuture.failedFuture(thrown);
-              }
-              return transactions
-                  .isCommitted(handle, call)
-                  .thenCompose(
-                      isCommitted ->
-                          isCommitted
-                              ? producer.produceAll(staged, layout, false, call)
-                              : Async.refused(error));
-            });
+        .exceptionallyCompose(thrown -> {
+          BrokerError error = Statuses.errorOf(thrown);
+          if (error == null || error.reason() != ErrorReason.ERROR_REASON_SCHEMA_MISMATCH) {
+            return CompletableFuture.failedFuture(thrown);
+          }
+          return transactions
+              .isCommitted(handle, call)
+              .thenCompose(isCommitted ->
+                  isCommitted
+                      ? producer.produceAll(staged, layout, false, call)
+                      : Async.refused(error));
+        });
   }
 
   private CompletableFuture<ProduceAtomicResponse> commitIn(
@@ -205,20 +201,16 @@ final class AtomicProduceHandler {
     TransactionRequests.commitOf(commit.build()).require();
     long fingerprint = fingerprintOf(request, layout);
     return stage(layout, parts, handle, call)
-        .thenCompose(
-            staged -> {
-              staged.forEach(
-                  one ->
-                      one.getResultsList()
-                          .forEach(result -> commit.addReceipts(result.getReceipt())));
-              return transactions.commit(commit.build(), fingerprint, call);
-            })
-        .thenApply(
-            done ->
-                ProduceAtomicResponse.newBuilder()
-                    .addAllRecords(done.getRecordsList())
-                    .addAllPending(done.getPendingList())
-                    .setNextTransaction(done.getNextTransaction())
-                    .build());
+        .thenCompose(staged -> {
+          staged.forEach(one ->
+              one.getResultsList().forEach(result -> commit.addReceipts(result.getReceipt())));
+          return transactions.commit(commit.build(), fingerprint, call);
+        })
+        .thenApply(done ->
+            ProduceAtomicResponse.newBuilder()
+                .addAllRecords(done.getRecordsList())
+                .addAllPending(done.getPendingList())
+                .setNextTransaction(done.getNextTransaction())
+                .build());
   }
 }

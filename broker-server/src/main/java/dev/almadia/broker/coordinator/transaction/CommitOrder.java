@@ -50,22 +50,21 @@ final class CommitOrder {
     String id = commit.getHandle().getId();
     String afterId = commit.getAfterId();
     CompletableFuture<Void> turn = new CompletableFuture<>();
-    CompletableFuture<DecideResponse> answer = turn.thenCompose(unused -> propose.get());
+    CompletableFuture<DecideResponse> answer = turn.thenCompose(_ -> propose.get());
     Async.whenDone(answer, decided -> {}, error -> sync.execute(() -> proposed.remove(id)));
     Runnable start =
         () -> {
           turn.complete(null);
           remember(id);
         };
-    sync.execute(
-        () -> {
-          if (afterId.isEmpty() || proposed.contains(afterId)) {
-            start.run();
-          } else {
-            held.computeIfAbsent(afterId, unused -> new ArrayList<>()).add(start);
-            Async.schedule(broker, () -> sync.execute(() -> startAfter(afterId)), HOLD_MS);
-          }
-        });
+    sync.execute(() -> {
+      if (afterId.isEmpty() || proposed.contains(afterId)) {
+        start.run();
+      } else {
+        held.computeIfAbsent(afterId, _ -> new ArrayList<>()).add(start);
+        Async.schedule(broker, () -> sync.execute(() -> startAfter(afterId)), HOLD_MS);
+      }
+    });
     return answer;
   }
 

@@ -147,11 +147,10 @@ final class DecidingCoordinators
               log,
               like.getSerializedSize(),
               nowMs -> GroupCommand.newBuilder().setTakeOver(like.getProducerId()))
-          .thenApply(
-              applied ->
-                  applied.result().hasFailure()
-                      ? applied.refusal()
-                      : begun(log, like, applied.result().getProducer(), applied.timeMs()));
+          .thenApply(applied ->
+              applied.result().hasFailure()
+                  ? applied.refusal()
+                  : begun(log, like, applied.result().getProducer(), applied.timeMs()));
     }
     return readTable(
         log,
@@ -181,11 +180,10 @@ final class DecidingCoordinators
             commit.getSerializedSize(),
             nowMs ->
                 GroupCommand.newBuilder().setCommitTransaction(commit.toBuilder().setTimeMs(nowMs)))
-        .thenCompose(
-            applied ->
-                applied.result().hasFailure()
-                    ? CompletableFuture.completedFuture(applied.refusal())
-                    : committed(log, commit, applied.timeMs(), waitMs));
+        .thenCompose(applied ->
+            applied.result().hasFailure()
+                ? CompletableFuture.completedFuture(applied.refusal())
+                : committed(log, commit, applied.timeMs(), waitMs));
   }
 
   private CompletableFuture<DecideResponse> committed(
@@ -212,50 +210,46 @@ final class DecidingCoordinators
   CompletableFuture<DecideResponse> notes(long log, long waitMs) {
     record Seen(List<ProducerNote> notes, List<DecisionPart> undelivered) {}
     return readTable(log, table -> new Seen(table.notes(), table.undelivered()))
-        .thenCompose(
-            seen -> {
-              var releases =
-                  seen.undelivered.stream()
-                      .filter(part -> !seen.notes.isEmpty() && !part.hasMarker())
-                      .map(DecisionPart::getId)
-                      .distinct()
-                      .map(id -> awaitApplied(log, id, waitMs));
-              return Async.all(releases.toList())
-                  .thenApply(
-                      all -> {
-                        var answer = DecideResponse.newBuilder().addAllNotes(seen.notes);
-                        all.forEach(one -> answer.addAllPending(one.getPendingList()));
-                        return answer.build();
-                      });
-            });
+        .thenCompose(seen -> {
+          var releases =
+              seen.undelivered.stream()
+                  .filter(part -> !seen.notes.isEmpty() && !part.hasMarker())
+                  .map(DecisionPart::getId)
+                  .distinct()
+                  .map(id -> awaitApplied(log, id, waitMs));
+          return Async.all(releases.toList())
+              .thenApply(all -> {
+                var answer = DecideResponse.newBuilder().addAllNotes(seen.notes);
+                all.forEach(one -> answer.addAllPending(one.getPendingList()));
+                return answer.build();
+              });
+        });
   }
 
   CompletableFuture<DecideResponse> producers(long log) {
     return readTable(log, TransactionTable::producers)
-        .thenApply(
-            all -> {
-              DecideResponse.Builder answer = DecideResponse.newBuilder();
-              for (TransactionalProducer one : all) {
-                answer
-                    .addProducersBuilder()
-                    .setProducerId(one.getProducerId())
-                    .setProducerEpoch(one.getEpoch())
-                    .setUsedMs(one.getUsedMs())
-                    .setHasNote(!one.getNote().isEmpty());
-              }
-              return answer.build();
-            });
+        .thenApply(all -> {
+          DecideResponse.Builder answer = DecideResponse.newBuilder();
+          for (TransactionalProducer one : all) {
+            answer
+                .addProducersBuilder()
+                .setProducerId(one.getProducerId())
+                .setProducerEpoch(one.getEpoch())
+                .setUsedMs(one.getUsedMs())
+                .setHasNote(!one.getNote().isEmpty());
+          }
+          return answer.build();
+        });
   }
 
   /** Deletes the producers that meet their conditions, and then reads which of them have gone. */
   CompletableFuture<DecideResponse> deleteProducers(long log, List<ProducerToDelete> asked) {
     record Seen(List<String> known, DeleteTransactionalProducers deletion) {}
     return readTable(log, table -> new Seen(table.known(asked), table.deletionOf(asked)))
-        .thenCompose(
-            seen ->
-                appendDeletion(log, seen.deletion)
-                    .thenCompose(applied -> readTable(log, table -> table.known(asked)))
-                    .thenApply(left -> deletionAnswer(seen.known, Set.copyOf(left))));
+        .thenCompose(seen ->
+            appendDeletion(log, seen.deletion)
+                .thenCompose(applied -> readTable(log, table -> table.known(asked)))
+                .thenApply(left -> deletionAnswer(seen.known, Set.copyOf(left))));
   }
 
   private CompletableFuture<?> appendDeletion(long log, DeleteTransactionalProducers deletion) {

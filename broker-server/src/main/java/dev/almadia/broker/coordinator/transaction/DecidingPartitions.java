@@ -40,13 +40,12 @@ record DecidingPartitions(BrokerContext broker, PartitionTransactions partitions
   public CompletableFuture<DecideResponse> commit(long log, TransactionCommit commit, long waitMs) {
     return partitions
         .commit(log, commit)
-        .thenApply(
-            verdict ->
-                verdict.isRefused()
-                    ? DecidingLog.refusal(verdict.error())
-                    : withHandle(log, commit.getHandle(), verdict.value().timeMs())
-                        .addAllReleased(verdict.value().released())
-                        .build());
+        .thenApply(verdict ->
+            verdict.isRefused()
+                ? DecidingLog.refusal(verdict.error())
+                : withHandle(log, commit.getHandle(), verdict.value().timeMs())
+                    .addAllReleased(verdict.value().released())
+                    .build());
   }
 
   private DecideResponse.Builder withHandle(long log, TransactionHandle like, long nowMs) {

@@ -117,14 +117,13 @@ public final class DecisionCalls {
       return Async.refused(feature.error());
     }
     return coordinators()
-        .thenCompose(
-            topic ->
-                decide(
-                    DecideRequest.newBuilder()
-                        .setLog(coordinatorFor(topic, like))
-                        .setBegin(like)
-                        .build(),
-                    call));
+        .thenCompose(topic ->
+            decide(
+                DecideRequest.newBuilder()
+                    .setLog(coordinatorFor(topic, like))
+                    .setBegin(like)
+                    .build(),
+                call));
   }
 
   /**
@@ -146,13 +145,12 @@ public final class DecisionCalls {
     // A log's time never goes back, so it may be ahead of the clocks. A new handle shows it.
     TransactionHandle longest = TransactionHandle.newBuilder().setTimeoutMs(timeoutMsMax).build();
     return decide(DecideRequest.newBuilder().setLog(id.log()).setBegin(longest).build(), call)
-        .thenAccept(
-            begun -> {
-              if (id.deadlineMs()
-                  > TransactionId.of(begun.getHandle().getId()).deadlineMs() + DEADLINE_SLACK_MS) {
-                throw new BrokerException(tooLong(id));
-              }
-            });
+        .thenAccept(begun -> {
+          if (id.deadlineMs()
+              > TransactionId.of(begun.getHandle().getId()).deadlineMs() + DEADLINE_SLACK_MS) {
+            throw new BrokerException(tooLong(id));
+          }
+        });
   }
 
   /** A group or producer has one coordinator, and no other log may decide for it. */
@@ -203,13 +201,12 @@ public final class DecisionCalls {
     }
     return coordinatorTopic
         .ensure()
-        .thenCompose(
-            made -> {
-              TopicImage topic = broker.image().topic(TopicNames.GROUPS);
-              return topic == null
-                  ? Async.refused(Errors.noLeader(TopicNames.GROUPS, 0))
-                  : CompletableFuture.completedFuture(topic);
-            });
+        .thenCompose(made -> {
+          TopicImage topic = broker.image().topic(TopicNames.GROUPS);
+          return topic == null
+              ? Async.refused(Errors.noLeader(TopicNames.GROUPS, 0))
+              : CompletableFuture.completedFuture(topic);
+        });
   }
 
   private long coordinatorFor(TopicImage topic, TransactionHandle like) {
@@ -269,13 +266,12 @@ public final class DecisionCalls {
                         .setWaitMs(waitMs)
                         .build(),
                     call)
-                .thenCompose(
-                    more ->
-                        released(
-                            commit,
-                            known.toBuilder().clearPending().mergeFrom(more).build(),
-                            until,
-                            call)))
+                .thenCompose(more ->
+                    released(
+                        commit,
+                        known.toBuilder().clearPending().mergeFrom(more).build(),
+                        until,
+                        call)))
         .exceptionally(thrown -> answerOf(commit, known));
   }
 
@@ -372,25 +368,22 @@ public final class DecisionCalls {
           RetryBudget.of(
               broker, call.deadline(), request.hasAwait() ? request.getWaitMs() : BUDGET_MS);
       return LeaderCall.start(broker, Hop.PROXY, call.context(), budget, this)
-          .handle(
-              (answer, thrown) -> {
-                if (answer != null && !answer.hasFailure()) {
-                  return answer;
-                }
-                BrokerError error =
-                    answer == null ? Async.errorOf(thrown) : Failures.errorOf(answer.getFailure());
-                // Only an outcome in the log also holds for a try that is still on its way.
-                boolean isFinal =
-                    answer != null && error.reason() != ErrorReason.ERROR_REASON_TRANSACTION_LIMIT;
-                String id =
-                    request.hasAbort()
-                        ? request.getAbort()
-                        : request.getCommit().getHandle().getId();
-                throw new BrokerException(
-                    inDoubt && !isFinal && !id.isEmpty()
-                        ? TransactionErrors.unanswered(id, error)
-                        : error);
-              });
+          .handle((answer, thrown) -> {
+            if (answer != null && !answer.hasFailure()) {
+              return answer;
+            }
+            BrokerError error =
+                answer == null ? Async.errorOf(thrown) : Failures.errorOf(answer.getFailure());
+            // Only an outcome in the log also holds for a try that is still on its way.
+            boolean isFinal =
+                answer != null && error.reason() != ErrorReason.ERROR_REASON_TRANSACTION_LIMIT;
+            String id =
+                request.hasAbort() ? request.getAbort() : request.getCommit().getHandle().getId();
+            throw new BrokerException(
+                inDoubt && !isFinal && !id.isEmpty()
+                    ? TransactionErrors.unanswered(id, error)
+                    : error);
+          });
     }
 
     @Override

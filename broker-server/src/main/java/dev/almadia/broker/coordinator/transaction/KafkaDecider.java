@@ -64,21 +64,18 @@ final class KafkaDecider {
     return coordinators
         .awaitApplied(
             command.getLog(), id.getTransactionId(), until.timeRemaining(TimeUnit.MILLISECONDS))
-        .thenCompose(
-            progress -> {
-              if (progress.getPendingCount() > 0) {
-                return CompletableFuture.completedFuture(
-                    response.toBuilder()
-                        .setError(GroupCode.CONCURRENT_TRANSACTIONS.number())
-                        .build());
-              }
-              delivered.put(id.getName(), id.getTransactionId());
-              return command.hasAdd()
-                  ? coordinators.append(
-                      command.getLog(),
-                      command.toBuilder().setDeliveredId(id.getTransactionId()).build())
-                  : CompletableFuture.completedFuture(response);
-            });
+        .thenCompose(progress -> {
+          if (progress.getPendingCount() > 0) {
+            return CompletableFuture.completedFuture(
+                response.toBuilder().setError(GroupCode.CONCURRENT_TRANSACTIONS.number()).build());
+          }
+          delivered.put(id.getName(), id.getTransactionId());
+          return command.hasAdd()
+              ? coordinators.append(
+                  command.getLog(),
+                  command.toBuilder().setDeliveredId(id.getTransactionId()).build())
+              : CompletableFuture.completedFuture(response);
+        });
   }
 
   private KafkaTransactionResponse withDeliveries(KafkaTransactionResponse response) {

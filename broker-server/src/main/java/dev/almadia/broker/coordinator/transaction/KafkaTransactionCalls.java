@@ -79,25 +79,21 @@ public final class KafkaTransactionCalls implements KafkaConfirmations {
     if (topic != null) {
       topic
           .partitions()
-          .forEach(
-              one ->
-                  answers.add(
-                      Async.decided(
-                          send(
-                              one.raftGroupId(),
-                              KafkaTransactionRequest.newBuilder().setList(true).build(),
-                              call))));
+          .forEach(one ->
+              answers.add(
+                  Async.decided(
+                      send(
+                          one.raftGroupId(),
+                          KafkaTransactionRequest.newBuilder().setList(true).build(),
+                          call))));
     }
     return Async.all(answers)
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(
-                        one ->
-                            !one.isRefused()
-                                || one.error().reason() != ErrorReason.ERROR_REASON_NOT_LEADER)
-                    .flatMap(one -> one.value().getListedList().stream())
-                    .toList());
+        .thenApply(all ->
+            all.stream()
+                .filter(one ->
+                    !one.isRefused() || one.error().reason() != ErrorReason.ERROR_REASON_NOT_LEADER)
+                .flatMap(one -> one.value().getListedList().stream())
+                .toList());
   }
 
   /** Aborts a transaction at its coordinator, and returns its state. */
@@ -123,27 +119,26 @@ public final class KafkaTransactionCalls implements KafkaConfirmations {
       request.setCheck(participant);
     }
     return Async.decided(send(request.build(), detached()))
-        .thenApply(
-            answer -> {
-              GroupCode code =
-                  answer.isRefused()
-                      ? GroupCode.NOT_COORDINATOR
-                      : GroupCode.of(answer.value().getError());
-              if (code != GroupCode.NONE) {
-                throw new BrokerException(errorOf(code));
-              }
-              TransactionalIdRecord id = answer.value().getId();
-              return sender.toBuilder()
-                  .setAskedIndex(askedIndex)
-                  .setConfirmed(
-                      OpenKafkaTransaction.newBuilder()
-                          .setId(id.getTransactionId())
-                          .setName(id.getName())
-                          .setProducerId(id.getProducerId())
-                          .setEpoch(id.getEpoch())
-                          .setTimeoutMs(id.getTimeoutMs()))
-                  .build();
-            });
+        .thenApply(answer -> {
+          GroupCode code =
+              answer.isRefused()
+                  ? GroupCode.NOT_COORDINATOR
+                  : GroupCode.of(answer.value().getError());
+          if (code != GroupCode.NONE) {
+            throw new BrokerException(errorOf(code));
+          }
+          TransactionalIdRecord id = answer.value().getId();
+          return sender.toBuilder()
+              .setAskedIndex(askedIndex)
+              .setConfirmed(
+                  OpenKafkaTransaction.newBuilder()
+                      .setId(id.getTransactionId())
+                      .setName(id.getName())
+                      .setProducerId(id.getProducerId())
+                      .setEpoch(id.getEpoch())
+                      .setTimeoutMs(id.getTimeoutMs()))
+              .build();
+        });
   }
 
   private static BrokerError errorOf(GroupCode code) {

@@ -80,11 +80,10 @@ final class LocalDecider {
     List<String> ids = inquiry.getIdsList();
     record Seen(boolean isCloseDue, DecideResponse answer) {}
     return logs.read(log, state -> new Seen(isCloseDue(state, inquiry), tell(state, ids)))
-        .thenCompose(
-            seen ->
-                seen.isCloseDue()
-                    ? closeAndTell(logs, log, inquiry.getOverdueIdsList(), ids)
-                    : CompletableFuture.completedFuture(seen.answer()));
+        .thenCompose(seen ->
+            seen.isCloseDue()
+                ? closeAndTell(logs, log, inquiry.getOverdueIdsList(), ids)
+                : CompletableFuture.completedFuture(seen.answer()));
   }
 
   /** An abort appends nothing if the transaction is over. Anybody can name such a one. */

@@ -60,26 +60,23 @@ final class LocalParticipants {
                     DecisionPart::getParticipant, TreeMap::new, Collectors.toList()));
     DeliverResponse none = DeliverResponse.getDefaultInstance();
     List<CompletableFuture<DeliverResponse>> each = new ArrayList<>();
-    byParticipant.forEach(
-        (participant, parts) ->
-            each.add(
-                Async.watched(deliver(participant, parts))
-                    .handle(
-                        (released, thrown) ->
-                            released == null
-                                ? none
-                                : DeliverResponse.newBuilder()
-                                    .addConfirmed(participant)
-                                    .addAllReleased(released)
-                                    .build())));
+    byParticipant.forEach((participant, parts) ->
+        each.add(
+            Async.watched(deliver(participant, parts))
+                .handle((released, thrown) ->
+                    released == null
+                        ? none
+                        : DeliverResponse.newBuilder()
+                            .addConfirmed(participant)
+                            .addAllReleased(released)
+                            .build())));
     Async.schedule(broker, () -> each.forEach(one -> one.complete(none)), WAIT_MS);
     return Async.all(each)
-        .thenApply(
-            all -> {
-              DeliverResponse.Builder response = DeliverResponse.newBuilder();
-              all.forEach(response::mergeFrom);
-              return response.build();
-            });
+        .thenApply(all -> {
+          DeliverResponse.Builder response = DeliverResponse.newBuilder();
+          all.forEach(response::mergeFrom);
+          return response.build();
+        });
   }
 
   private CompletableFuture<List<ReleasedPart>> deliver(
@@ -148,13 +145,12 @@ final class LocalParticipants {
     for (long participant : withKafka(LeaderReads.ledRaftGroups(broker))) {
       aborts.add(
           openKafka(participant)
-              .thenCompose(
-                  all ->
-                      Async.all(
-                          all.stream()
-                              .filter(open -> open.getId().equals(id))
-                              .map(open -> end(participant, open, false))
-                              .toList())));
+              .thenCompose(all ->
+                  Async.all(
+                      all.stream()
+                          .filter(open -> open.getId().equals(id))
+                          .map(open -> end(participant, open, false))
+                          .toList())));
     }
     return Async.all(aborts).thenApply(all -> DeliverResponse.getDefaultInstance());
   }

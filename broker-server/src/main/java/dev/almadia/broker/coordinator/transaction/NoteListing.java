@@ -49,26 +49,24 @@ record NoteListing(BrokerContext broker, DecisionCalls calls) {
     var request = DecideRequest.newBuilder().setLog(topic.partitions().get(number).raftGroupId());
     return calls
         .decide(request.setNotes(true).setWaitMs(RELEASE_MS).build(), call)
-        .thenCompose(
-            answer -> {
-              answer.getNotesList().stream()
-                  .filter(one -> visible.seesProducer(one.getProducerId()))
-                  .forEach(page::addNotes);
-              // A deny hides single producers from a caller that may describe all others.
-              page.setRestricted(
-                  page.getRestricted() || page.getNotesCount() < answer.getNotesCount());
-              if (page.getNotesCount() == 0) {
-                return pageFrom(number + 1, page.getRestricted(), call);
-              }
-              if (answer.getPendingCount() > 0) {
-                return Async.refused(
-                    BrokerError.of(
-                            ErrorReason.ERROR_REASON_NO_LEADER,
-                            "A committed transaction still waits for a partition; try again")
-                        .retryAfter(Errors.RETRY_AFTER_MS));
-              }
-              return CompletableFuture.completedFuture(
-                  page.setNextPageToken(String.valueOf(number + 1)).build());
-            });
+        .thenCompose(answer -> {
+          answer.getNotesList().stream()
+              .filter(one -> visible.seesProducer(one.getProducerId()))
+              .forEach(page::addNotes);
+          // A deny hides single producers from a caller that may describe all others.
+          page.setRestricted(page.getRestricted() || page.getNotesCount() < answer.getNotesCount());
+          if (page.getNotesCount() == 0) {
+            return pageFrom(number + 1, page.getRestricted(), call);
+          }
+          if (answer.getPendingCount() > 0) {
+            return Async.refused(
+                BrokerError.of(
+                        ErrorReason.ERROR_REASON_NO_LEADER,
+                        "A committed transaction still waits for a partition; try again")
+                    .retryAfter(Errors.RETRY_AFTER_MS));
+          }
+          return CompletableFuture.completedFuture(
+              page.setNextPageToken(String.valueOf(number + 1)).build());
+        });
   }
 }

@@ -49,17 +49,16 @@ record ProducerAdministration(BrokerContext broker, DecisionCalls calls) {
     var request = DecideRequest.newBuilder().setLog(topic.partitions().get(number).raftGroupId());
     return calls
         .decide(request.setProducers(true).build(), call)
-        .thenCompose(
-            answer -> {
-              Visibility visible = broker.access().visibleTo(call.caller());
-              answer.getProducersList().stream()
-                  .filter(one -> visible.seesProducer(one.getProducerId()))
-                  .forEach(page::addProducers);
-              return page.getProducersCount() == 0
-                  ? pageFrom(number + 1, call)
-                  : CompletableFuture.completedFuture(
-                      page.setNextPageToken(String.valueOf(number + 1)).build());
-            });
+        .thenCompose(answer -> {
+          Visibility visible = broker.access().visibleTo(call.caller());
+          answer.getProducersList().stream()
+              .filter(one -> visible.seesProducer(one.getProducerId()))
+              .forEach(page::addProducers);
+          return page.getProducersCount() == 0
+              ? pageFrom(number + 1, call)
+              : CompletableFuture.completedFuture(
+                  page.setNextPageToken(String.valueOf(number + 1)).build());
+        });
   }
 
   CompletableFuture<DeleteTransactionalProducersResponse> delete(
@@ -69,12 +68,11 @@ record ProducerAdministration(BrokerContext broker, DecisionCalls calls) {
     return broker
         .metadataBarrier(call.deadline())
         .thenCompose(ok -> deleteInCoordinators(request.getProducersList(), call))
-        .thenApply(
-            answers -> {
-              var response = DeleteTransactionalProducersResponse.newBuilder();
-              answers.forEach(answer -> response.mergeFrom(answer.getDeletion()));
-              return response.build();
-            });
+        .thenApply(answers -> {
+          var response = DeleteTransactionalProducersResponse.newBuilder();
+          answers.forEach(answer -> response.mergeFrom(answer.getDeletion()));
+          return response.build();
+        });
   }
 
   private CompletableFuture<List<DecideResponse>> deleteInCoordinators(
@@ -92,12 +90,11 @@ record ProducerAdministration(BrokerContext broker, DecisionCalls calls) {
                     Collectors.toList()));
     return Async.all(
         byCoordinator.entrySet().stream()
-            .map(
-                part -> {
-                  var request = DecideRequest.newBuilder().setLog(part.getKey());
-                  request.getDeleteProducersBuilder().addAllProducers(part.getValue());
-                  return calls.decide(request.build(), call);
-                })
+            .map(part -> {
+              var request = DecideRequest.newBuilder().setLog(part.getKey());
+              request.getDeleteProducersBuilder().addAllProducers(part.getValue());
+              return calls.decide(request.build(), call);
+            })
             .toList());
   }
 }

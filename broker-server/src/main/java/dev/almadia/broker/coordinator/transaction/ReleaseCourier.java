@@ -110,11 +110,10 @@ final class ReleaseCourier {
 
   /** Takes decisions that are committed and applied, in the order of the log. */
   void decided(List<DecisionPart> parts) {
-    sync.execute(
-        () -> {
-          parts.forEach(undelivered::add);
-          send(parts.stream().map(DecisionPart::getParticipant).toList());
-        });
+    sync.execute(() -> {
+      parts.forEach(undelivered::add);
+      send(parts.stream().map(DecisionPart::getParticipant).toList());
+    });
   }
 
   /**
@@ -122,15 +121,14 @@ final class ReleaseCourier {
    */
   CompletableFuture<DecideResponse> await(String id, long waitMs) {
     CompletableFuture<DecideResponse> answer = new CompletableFuture<>();
-    sync.execute(
-        () -> {
-          if (ended || waitMs <= 0 || undelivered.pending(id).isEmpty()) {
-            answer.complete(progressOf(id));
-          } else {
-            waiting.computeIfAbsent(id, unused -> new ArrayList<>()).add(answer);
-            later(() -> stopWaiting(id, answer), waitMs);
-          }
-        });
+    sync.execute(() -> {
+      if (ended || waitMs <= 0 || undelivered.pending(id).isEmpty()) {
+        answer.complete(progressOf(id));
+      } else {
+        waiting.computeIfAbsent(id, _ -> new ArrayList<>()).add(answer);
+        later(() -> stopWaiting(id, answer), waitMs);
+      }
+    });
     return answer;
   }
 
@@ -142,11 +140,10 @@ final class ReleaseCourier {
 
   /** Ends with the leadership. Callers that wait hear what is pending, and ask the next leader. */
   void end() {
-    sync.execute(
-        () -> {
-          ended = true;
-          List.copyOf(waiting.keySet()).forEach(this::answer);
-        });
+    sync.execute(() -> {
+      ended = true;
+      List.copyOf(waiting.keySet()).forEach(this::answer);
+    });
   }
 
   private void answer(String id) {
@@ -171,7 +168,7 @@ final class ReleaseCourier {
       if (!parts.isEmpty()) {
         busy.add(participant);
         byBroker
-            .computeIfAbsent(calls.leaderOf(participant), unused -> new TreeMap<>())
+            .computeIfAbsent(calls.leaderOf(participant), _ -> new TreeMap<>())
             .put(participant, parts);
       }
     }
@@ -183,18 +180,14 @@ final class ReleaseCourier {
     DeliverRequest.Builder request = DeliverRequest.newBuilder();
     sent.values().forEach(request::addAllParts);
     // Outside of the client's call that brought the decision: that call may end first.
-    Context.ROOT.run(
-        () ->
-            Async.whenDone(
-                calls.deliver(brokerId, request.build()),
-                (response, thrown) ->
-                    sync.execute(
-                        () ->
-                            answered(
-                                sent,
-                                response == null
-                                    ? DeliverResponse.getDefaultInstance()
-                                    : response))));
+    Context.ROOT.run(() ->
+        Async.whenDone(
+            calls.deliver(brokerId, request.build()),
+            (response, thrown) ->
+                sync.execute(() ->
+                    answered(
+                        sent,
+                        response == null ? DeliverResponse.getDefaultInstance() : response))));
   }
 
   private void answered(Map<Long, List<DecisionPart>> sent, DeliverResponse response) {
@@ -202,17 +195,16 @@ final class ReleaseCourier {
     Set<Long> released = new HashSet<>(response.getConfirmedList());
     List<Long> done = new ArrayList<>();
     List<Long> failed = new ArrayList<>();
-    sent.forEach(
-        (participant, parts) -> {
-          if (released.contains(participant) || broker.image().isDeleted(participant)) {
-            confirm(parts);
-            done.add(participant);
-            failingSinceNanos.remove(participant);
-          } else {
-            failed.add(participant);
-            failingSinceNanos.putIfAbsent(participant, broker.nanoTime());
-          }
-        });
+    sent.forEach((participant, parts) -> {
+      if (released.contains(participant) || broker.image().isDeleted(participant)) {
+        confirm(parts);
+        done.add(participant);
+        failingSinceNanos.remove(participant);
+      } else {
+        failed.add(participant);
+        failingSinceNanos.putIfAbsent(participant, broker.nanoTime());
+      }
+    });
     resume(done);
     if (!failed.isEmpty()) {
       later(() -> resume(failed), RETRY_MS + broker.random(RETRY_MS));
@@ -225,7 +217,7 @@ final class ReleaseCourier {
   }
 
   private void keep(ReleasedPart part) {
-    offsets.computeIfAbsent(part.getId(), unused -> new ArrayList<>()).add(part);
+    offsets.computeIfAbsent(part.getId(), _ -> new ArrayList<>()).add(part);
     offsetCount++;
     Iterator<List<ReleasedPart>> oldest = offsets.values().iterator();
     while (offsetCount > OFFSETS_KEPT) {

@@ -42,9 +42,8 @@ record TransactionAccess(
         call.origin(TransactionServiceGrpc.getGetTransactionMethod()));
     return queries
         .get(request, call)
-        .thenApply(
-            found ->
-                found.toBuilder().setTransaction(redact(found.getTransaction(), call)).build());
+        .thenApply(found ->
+            found.toBuilder().setTransaction(redact(found.getTransaction(), call)).build());
   }
 
   /** Lists the transactions of which the caller sees a name. A short page need not be the last. */
@@ -53,16 +52,15 @@ record TransactionAccess(
     boolean seesAll = access.visibleTo(call.caller()).seesAllTopics();
     return queries
         .list(request, call)
-        .thenApply(
-            page ->
-                page.toBuilder()
-                    .clearTransactions()
-                    .addAllTransactions(
-                        page.getTransactionsList().stream()
-                            .map(info -> redact(info, call))
-                            .filter(info -> seesAll || hasNames(info))
-                            .toList())
-                    .build());
+        .thenApply(page ->
+            page.toBuilder()
+                .clearTransactions()
+                .addAllTransactions(
+                    page.getTransactionsList().stream()
+                        .map(info -> redact(info, call))
+                        .filter(info -> seesAll || hasNames(info))
+                        .toList())
+                .build());
   }
 
   /** A question about an id whose deadline has passed appends to its deciding log. */
@@ -127,16 +125,15 @@ record TransactionAccess(
     requireSeesLog(id, caller, originOf(call));
     return queries
         .get(GetTransactionRequest.newBuilder().setTransactionId(id).build(), call)
-        .thenCompose(
-            found -> {
-              if (!mayAbort(caller, found)) {
-                BrokerError denied =
-                    AccessRefusals.denied(
-                        caller, Permission.PERMISSION_PRODUCER_MANAGE, "transactions/" + id);
-                access.enforce(Decision.refuse(denied), caller, originOf(call)).require();
-              }
-              return handler.abort(request, call);
-            });
+        .thenCompose(found -> {
+          if (!mayAbort(caller, found)) {
+            BrokerError denied =
+                AccessRefusals.denied(
+                    caller, Permission.PERMISSION_PRODUCER_MANAGE, "transactions/" + id);
+            access.enforce(Decision.refuse(denied), caller, originOf(call)).require();
+          }
+          return handler.abort(request, call);
+        });
   }
 
   private static AccessControl.Origin originOf(CallContext call) {
@@ -156,11 +153,10 @@ record TransactionAccess(
     }
     return handler
         .abort(request, call)
-        .exceptionallyCompose(
-            thrown ->
-                Retryable.isForRepeatable(Async.errorOf(thrown))
-                    ? queries.forceAbort(id.toString())
-                    : CompletableFuture.failedFuture(thrown));
+        .exceptionallyCompose(thrown ->
+            Retryable.isForRepeatable(Async.errorOf(thrown))
+                ? queries.forceAbort(id.toString())
+                : CompletableFuture.failedFuture(thrown));
   }
 
   private boolean mayAbort(Caller caller, GetTransactionResponse found) {
@@ -174,12 +170,11 @@ record TransactionAccess(
         || (found.getUnreachableBrokerIdsCount() == 0
             && info.getStagedCount() > 0
             && info.getStagedList().stream()
-                .allMatch(
-                    staged ->
-                        manages(
-                            caller,
-                            Permission.PERMISSION_TOPIC_MANAGE,
-                            staged.getSource().getTopic())));
+                .allMatch(staged ->
+                    manages(
+                        caller,
+                        Permission.PERMISSION_TOPIC_MANAGE,
+                        staged.getSource().getTopic())));
   }
 
   private boolean manages(Caller caller, Permission permission, String name) {

@@ -63,15 +63,14 @@ final class TransactionHandler {
       BeginTransactionRequest request, CallContext call) {
     CompletableFuture<DecideResponse> begun =
         request.getLike().isEmpty() ? beginNew(request, call) : beginLike(request, call);
-    return begun.thenApply(
-        answer ->
-            BeginTransactionResponse.newBuilder()
-                .setTransaction(Handles.encode(answer.getHandle()))
-                .setTransactionId(answer.getHandle().getId())
-                .setProducerEpoch(answer.getHandle().getProducerEpoch())
-                .setTimeoutMs(answer.getHandle().getTimeoutMs())
-                .setNote(answer.getNote())
-                .build());
+    return begun.thenApply(answer ->
+        BeginTransactionResponse.newBuilder()
+            .setTransaction(Handles.encode(answer.getHandle()))
+            .setTransactionId(answer.getHandle().getId())
+            .setProducerEpoch(answer.getHandle().getProducerEpoch())
+            .setTimeoutMs(answer.getHandle().getTimeoutMs())
+            .setNote(answer.getNote())
+            .build());
   }
 
   private CompletableFuture<DecideResponse> beginNew(
@@ -107,14 +106,13 @@ final class TransactionHandler {
       TopicPartition only, TransactionHandle like, CallContext call) {
     return partitions
         .find(List.of(only))
-        .thenCompose(
-            found ->
-                calls.decide(
-                    DecideRequest.newBuilder()
-                        .setLog(found.get(0).value().partition().raftGroupId())
-                        .setBegin(like)
-                        .build(),
-                    call));
+        .thenCompose(found ->
+            calls.decide(
+                DecideRequest.newBuilder()
+                    .setLog(found.get(0).value().partition().raftGroupId())
+                    .setBegin(like)
+                    .build(),
+                call));
   }
 
   CompletableFuture<CommitTransactionResponse> commit(
@@ -222,10 +220,9 @@ final class TransactionHandler {
         .checkHandle(handle, call)
         .thenCompose(checked -> calls.decide(inquiry, call))
         .thenApply(answer -> answer.getStatuses(0).getState())
-        .thenApply(
-            state ->
-                state == TransactionState.TRANSACTION_STATE_COMMITTED
-                    || state == TransactionState.TRANSACTION_STATE_RELEASED);
+        .thenApply(state ->
+            state == TransactionState.TRANSACTION_STATE_COMMITTED
+                || state == TransactionState.TRANSACTION_STATE_RELEASED);
   }
 
   CompletableFuture<AbortTransactionResponse> abort(
@@ -238,21 +235,18 @@ final class TransactionHandler {
             ? CompletableFuture.completedFuture(null)
             : calls.checkHandle(Handles.decode(request.getTransaction()).value(), call);
     return checked
-        .thenCompose(
-            ok ->
-                calls.decide(
-                    DecideRequest.newBuilder().setLog(id.log()).setAbort(id.toString()).build(),
-                    call))
-        .thenApply(
-            answer ->
-                switch (answer.getStatuses(0).getState()) {
-                  case TRANSACTION_STATE_ABORTED, TRANSACTION_STATE_EXPIRED ->
-                      AbortTransactionResponse.getDefaultInstance();
-                  case TRANSACTION_STATE_COMMITTED, TRANSACTION_STATE_RELEASED ->
-                      throw new BrokerException(TransactionErrors.committed(id));
-                  case TRANSACTION_STATE_OPEN -> throw new BrokerException(Outcomes.full());
-                  case TRANSACTION_STATE_FORGOTTEN, TRANSACTION_STATE_UNSPECIFIED, UNRECOGNIZED ->
-                      throw new BrokerException(TransactionErrors.forgotten(id));
-                });
+        .thenCompose(ok ->
+            calls.decide(
+                DecideRequest.newBuilder().setLog(id.log()).setAbort(id.toString()).build(), call))
+        .thenApply(answer ->
+            switch (answer.getStatuses(0).getState()) {
+              case TRANSACTION_STATE_ABORTED, TRANSACTION_STATE_EXPIRED ->
+                  AbortTransactionResponse.getDefaultInstance();
+              case TRANSACTION_STATE_COMMITTED, TRANSACTION_STATE_RELEASED ->
+                  throw new BrokerException(TransactionErrors.committed(id));
+              case TRANSACTION_STATE_OPEN -> throw new BrokerException(Outcomes.full());
+              case TRANSACTION_STATE_FORGOTTEN, TRANSACTION_STATE_UNSPECIFIED, UNRECOGNIZED ->
+                  throw new BrokerException(TransactionErrors.forgotten(id));
+            });
   }
 }

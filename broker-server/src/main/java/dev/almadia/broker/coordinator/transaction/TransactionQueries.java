@@ -84,22 +84,19 @@ final class TransactionQueries {
         TransactionRequests.idOf(request.getTransaction(), request.getTransactionId()).value();
     String name = id.toString();
     return gather(ListUnfinishedRequest.newBuilder().setFromId(name).setLimit(1).build(), call)
-        .thenCompose(
-            found -> {
-              TransactionInfo info = found.transactions.getOrDefault(name, infoOf(name).build());
-              return Async.watched(withStates(id.log(), List.of(info), call))
-                  .exceptionallyCompose(
-                      thrown ->
-                          info.getStagedCount() > 0
-                              ? CompletableFuture.completedFuture(List.of(info))
-                              : CompletableFuture.failedFuture(thrown))
-                  .thenApply(
-                      all ->
-                          GetTransactionResponse.newBuilder()
-                              .setTransaction(all.get(0))
-                              .addAllUnreachableBrokerIds(found.unreachable)
-                              .build());
-            });
+        .thenCompose(found -> {
+          TransactionInfo info = found.transactions.getOrDefault(name, infoOf(name).build());
+          return Async.watched(withStates(id.log(), List.of(info), call))
+              .exceptionallyCompose(thrown ->
+                  info.getStagedCount() > 0
+                      ? CompletableFuture.completedFuture(List.of(info))
+                      : CompletableFuture.failedFuture(thrown))
+              .thenApply(all ->
+                  GetTransactionResponse.newBuilder()
+                      .setTransaction(all.get(0))
+                      .addAllUnreachableBrokerIds(found.unreachable)
+                      .build());
+        });
   }
 
   CompletableFuture<ListTransactionsResponse> list(
@@ -116,15 +113,14 @@ final class TransactionQueries {
             ? CompletableFuture.completedFuture(request)
             : new TopicLookup(broker).find(request.getTopic(), call);
     return topic
-        .thenCompose(
-            exists ->
-                gather(
-                    ListUnfinishedRequest.newBuilder()
-                        .setFromId(token)
-                        .setLimit(limit)
-                        .setTopic(request.getTopic())
-                        .build(),
-                    call))
+        .thenCompose(exists ->
+            gather(
+                ListUnfinishedRequest.newBuilder()
+                    .setFromId(token)
+                    .setLimit(limit)
+                    .setTopic(request.getTopic())
+                    .build(),
+                call))
         .thenCompose(found -> pageOf(found, call));
   }
 
@@ -139,18 +135,16 @@ final class TransactionQueries {
     List<CompletableFuture<List<TransactionInfo>>> asked = new ArrayList<>();
     byLog.forEach((log, infos) -> asked.add(Async.orElse(withStates(log, infos, call), infos)));
     return Async.all(asked)
-        .thenApply(
-            all -> {
-              all.forEach(
-                  infos ->
-                      infos.forEach(info -> found.transactions.put(info.getTransactionId(), info)));
-              ListUnfinishedResponse page = found.page();
-              return ListTransactionsResponse.newBuilder()
-                  .addAllTransactions(page.getTransactionsList())
-                  .setNextPageToken(page.getNextId())
-                  .addAllUnreachableBrokerIds(found.unreachable)
-                  .build();
-            });
+        .thenApply(all -> {
+          all.forEach(infos ->
+              infos.forEach(info -> found.transactions.put(info.getTransactionId(), info)));
+          ListUnfinishedResponse page = found.page();
+          return ListTransactionsResponse.newBuilder()
+              .addAllTransactions(page.getTransactionsList())
+              .setNextPageToken(page.getNextId())
+              .addAllUnreachableBrokerIds(found.unreachable)
+              .build();
+        });
   }
 
   private CompletableFuture<List<TransactionInfo>> withStates(
@@ -160,11 +154,10 @@ final class TransactionQueries {
             .addAllIds(infos.stream().map(TransactionInfo::getTransactionId).toList());
     return calls
         .decide(DecideRequest.newBuilder().setLog(log).setInquiry(inquiry).build(), call)
-        .thenApply(
-            answer ->
-                IntStream.range(0, infos.size())
-                    .mapToObj(i -> withStatus(infos.get(i), answer.getStatuses(i)))
-                    .toList());
+        .thenApply(answer ->
+            IntStream.range(0, infos.size())
+                .mapToObj(i -> withStatus(infos.get(i), answer.getStatuses(i)))
+                .toList());
   }
 
   private TransactionInfo withStatus(TransactionInfo info, TransactionStatus status) {
@@ -240,18 +233,16 @@ final class TransactionQueries {
                                 .map(part -> infoOf(part.getId()).build()))
                         .addAll(
                             table.kafka().open().stream()
-                                .filter(
-                                    id ->
-                                        id.getParticipantsList().stream()
-                                            .anyMatch(one -> wanted(request, one) != null))
-                                .map(
-                                    id ->
-                                        infoOf(
-                                                id.getTransactionId(),
-                                                id.getName(),
-                                                id.getEpoch(),
-                                                id.getTimeoutMs())
-                                            .build()))));
+                                .filter(id ->
+                                    id.getParticipantsList().stream()
+                                        .anyMatch(one -> wanted(request, one) != null))
+                                .map(id ->
+                                    infoOf(
+                                            id.getTransactionId(),
+                                            id.getName(),
+                                            id.getEpoch(),
+                                            id.getTimeoutMs())
+                                        .build()))));
       } else if (source != null && partitions.summary(raftGroupId).entries() > 0) {
         reads.add(
             partitions.read(

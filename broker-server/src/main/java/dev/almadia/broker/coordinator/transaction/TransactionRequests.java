@@ -47,12 +47,11 @@ public final class TransactionRequests {
             : hasProducer
                 ? TopicNames.checkId("producer_id", request.getProducerId())
                 : Decision.ok();
-    return name.map(
-        ok ->
-            TransactionHandle.newBuilder()
-                .setGroup(request.getGroup())
-                .setProducerId(request.getProducerId())
-                .setProducerEpoch(request.getProducerEpoch()));
+    return name.map(ok ->
+        TransactionHandle.newBuilder()
+            .setGroup(request.getGroup())
+            .setProducerId(request.getProducerId())
+            .setProducerEpoch(request.getProducerEpoch()));
   }
 
   /** The transaction that a request names by its handle or by its id. */
@@ -68,28 +67,22 @@ public final class TransactionRequests {
   /** Checks a commit, and returns it without its offsets and its fingerprint. */
   public static Decision<TransactionCommit.Builder> commitOf(CommitTransactionRequest request) {
     return Handles.decode(request.getTransaction())
-        .then(
-            handle ->
-                checkOptions(handle, request)
-                    .then(ok -> checkOffsets(request.getOffsetsList()))
-                    .then(
-                        ok ->
-                            DecisionParts.of(
-                                TransactionId.of(handle.getId()),
-                                request.getReceiptsList(),
-                                request.getRecordCount()))
-                    .then(
-                        parts ->
-                            DecisionParts.withHeld(
-                                TransactionId.of(handle.getId()),
-                                parts,
-                                request.getQueueReceiptsList()))
-                    .map(parts -> commitOf(handle, parts, request)))
-        .then(
-            commit ->
-                request.getAfter().isEmpty()
-                    ? Decision.accept(commit)
-                    : withAfter(commit, request.getAfter()));
+        .then(handle ->
+            checkOptions(handle, request)
+                .then(ok -> checkOffsets(request.getOffsetsList()))
+                .then(ok ->
+                    DecisionParts.of(
+                        TransactionId.of(handle.getId()),
+                        request.getReceiptsList(),
+                        request.getRecordCount()))
+                .then(parts ->
+                    DecisionParts.withHeld(
+                        TransactionId.of(handle.getId()), parts, request.getQueueReceiptsList()))
+                .map(parts -> commitOf(handle, parts, request)))
+        .then(commit ->
+            request.getAfter().isEmpty()
+                ? Decision.accept(commit)
+                : withAfter(commit, request.getAfter()));
   }
 
   private static Decision<TransactionCommit.Builder> withAfter(

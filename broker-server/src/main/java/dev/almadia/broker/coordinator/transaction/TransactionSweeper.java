@@ -177,18 +177,17 @@ final class TransactionSweeper<T> implements LeaderDuties.Owner<LeaderDuties.Dut
         seen.put(id, before.getOrDefault(id, nowNanos));
         if (before.containsKey(id)) {
           byLog
-              .computeIfAbsent(TransactionId.of(id).log(), unused -> new ArrayList<>())
+              .computeIfAbsent(TransactionId.of(id).log(), _ -> new ArrayList<>())
               .add(transaction);
         }
       }
       seenNanos = seen;
       List<CompletableFuture<Ok>> questions = new ArrayList<>();
-      byLog.forEach(
-          (log, its) -> {
-            for (List<T> asked : Lists.partition(its, kind.askedMax())) {
-              questions.add(ask(log, asked, inquiryOf(asked, seen, nowNanos)));
-            }
-          });
+      byLog.forEach((log, its) -> {
+        for (List<T> asked : Lists.partition(its, kind.askedMax())) {
+          questions.add(ask(log, asked, inquiryOf(asked, seen, nowNanos)));
+        }
+      });
       return Async.all(questions);
     }
 
@@ -210,10 +209,9 @@ final class TransactionSweeper<T> implements LeaderDuties.Owner<LeaderDuties.Dut
           .decide(
               DecideRequest.newBuilder().setLog(log).setInquiry(inquiry).build(),
               CallContext.detached(Caller.SYSTEM, Context.ROOT))
-          .thenCompose(
-              answer ->
-                  kind.endIfOver(raftGroupId, asked, answer.getStatusesList())
-                      .thenApply(ended -> Ok.OK));
+          .thenCompose(answer ->
+              kind.endIfOver(raftGroupId, asked, answer.getStatusesList())
+                  .thenApply(ended -> Ok.OK));
     }
   }
 }

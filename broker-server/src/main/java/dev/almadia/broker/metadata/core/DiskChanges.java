@@ -76,21 +76,19 @@ final class DiskChanges {
   private static void takeBack(ImageEdit edit, FormerDisk disk) {
     forget(edit, disk);
     disk.replicas()
-        .forEach(
-            (raftGroupId, replica) -> {
-              PartitionOfTopic placed = edit.partitionOf(raftGroupId);
-              if (raftGroupId == MetadataImage.METADATA_GROUP) {
-                MetadataGroupImage group = edit.metadataGroup();
-                edit.setMetadataGroup(
-                    group.with(
-                        group.members().takeBack(replica), group.voters().size(), edit.index()));
-              } else if (placed != null) {
-                PartitionImage partition = placed.partition();
-                edit.putPartition(
-                    placed.topic().name(),
-                    partition.with(partition.members().takeBack(replica), edit.index()));
-              }
-            });
+        .forEach((raftGroupId, replica) -> {
+          PartitionOfTopic placed = edit.partitionOf(raftGroupId);
+          if (raftGroupId == MetadataImage.METADATA_GROUP) {
+            MetadataGroupImage group = edit.metadataGroup();
+            edit.setMetadataGroup(
+                group.with(group.members().takeBack(replica), group.voters().size(), edit.index()));
+          } else if (placed != null) {
+            PartitionImage partition = placed.partition();
+            edit.putPartition(
+                placed.topic().name(),
+                partition.with(partition.members().takeBack(replica), edit.index()));
+          }
+        });
   }
 
   /**

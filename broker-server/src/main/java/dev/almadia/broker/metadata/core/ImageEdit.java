@@ -213,7 +213,7 @@ final class ImageEdit {
   /** Replaces a partition; its topic is made anew when all of them are known. */
   void putPartition(String topic, PartitionImage partition) {
     changedPartitions
-        .computeIfAbsent(topic, unused -> new TreeMap<>())
+        .computeIfAbsent(topic, _ -> new TreeMap<>())
         .put(partition.partition(), partition);
   }
 

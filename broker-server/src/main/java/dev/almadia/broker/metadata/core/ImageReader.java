@@ -69,10 +69,9 @@ final class ImageReader {
         byKey(topics.stream(), TopicImage::name),
         byKey(
             topics.stream()
-                .flatMap(
-                    topic ->
-                        topic.partitions().stream()
-                            .map(partition -> new PartitionOfTopic(topic, partition))),
+                .flatMap(topic ->
+                    topic.partitions().stream()
+                        .map(partition -> new PartitionOfTopic(topic, partition))),
             placed -> placed.partition().raftGroupId()),
         state.getNextGroupId(),
         metadataGroup(state),
@@ -171,12 +170,9 @@ final class ImageReader {
         asked.getBrokerId(),
         asked.getTopic(),
         asked.getMovesList().stream()
-            .map(
-                move ->
-                    new OperationImage.Move(
-                        move.getGroupId(),
-                        move.getExpectedBrokerIdsList(),
-                        move.getBrokerIdsList()))
+            .map(move ->
+                new OperationImage.Move(
+                    move.getGroupId(), move.getExpectedBrokerIdsList(), move.getBrokerIdsList()))
             .toList(),
         stored.getTotal(),
         stored.getDone(),

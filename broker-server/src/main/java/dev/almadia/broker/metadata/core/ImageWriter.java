@@ -77,14 +77,10 @@ public final class ImageWriter {
     }
     image
         .givenUp()
-        .forEach(
-            (broker, disks) ->
-                disks.forEach(
-                    disk ->
-                        state.addGivenUp(
-                            BrokerRegistration.newBuilder()
-                                .setBrokerId(broker)
-                                .setIncarnation(disk))));
+        .forEach((broker, disks) ->
+            disks.forEach(disk ->
+                state.addGivenUp(
+                    BrokerRegistration.newBuilder().setBrokerId(broker).setIncarnation(disk))));
     return state.build().toByteArray();
   }
 

@@ -66,19 +66,18 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
       return;
     }
     var old = new ArrayDeque<>(before.entrySet());
-    after.forEach(
-        (name, value) -> {
-          while (!old.isEmpty()
-              && old.element().getValue() != value
-              && old.element().getKey().compareTo(name) <= 0) {
-            changed.accept(old.remove().getValue(), -1);
-          }
-          if (!old.isEmpty() && old.element().getValue() == value) {
-            old.remove();
-          } else {
-            changed.accept(value, 1);
-          }
-        });
+    after.forEach((name, value) -> {
+      while (!old.isEmpty()
+          && old.element().getValue() != value
+          && old.element().getKey().compareTo(name) <= 0) {
+        changed.accept(old.remove().getValue(), -1);
+      }
+      if (!old.isEmpty() && old.element().getValue() == value) {
+        old.remove();
+      } else {
+        changed.accept(value, 1);
+      }
+    });
     old.forEach(removed -> changed.accept(removed.getValue(), -1));
   }
 
@@ -104,11 +103,8 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
     return 2L * (group.getGroup().length() + Math.max(GROUP_SETTINGS_BYTES, 2 * settingsBytes))
         + UNKNOWN_FACTOR * group.getConfig().getUnknownFields().getSerializedSize()
         + group.getQueuesList().stream()
-            .mapToLong(
-                queue ->
-                    QUEUE_BYTES
-                        + 2L * queue.getTopic().length()
-                        + START_BYTES * queue.getStartsCount())
+            .mapToLong(queue ->
+                QUEUE_BYTES + 2L * queue.getTopic().length() + START_BYTES * queue.getStartsCount())
             .sum();
   }
 

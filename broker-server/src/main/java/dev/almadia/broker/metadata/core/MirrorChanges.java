@@ -107,16 +107,12 @@ final class MirrorChanges {
         }
       }
     }
-    promoted.forEach(
-        (name, topics) ->
-            edit.mirrors()
-                .computeIfPresent(
-                    name,
-                    (same, mirror) ->
-                        mirror.toBuilder()
-                            .clearPromotedTopics()
-                            .addAllPromotedTopics(topics)
-                            .build()));
+    promoted.forEach((name, topics) ->
+        edit.mirrors()
+            .computeIfPresent(
+                name,
+                (same, mirror) ->
+                    mirror.toBuilder().clearPromotedTopics().addAllPromotedTopics(topics).build()));
     return Decision.ok();
   }
 

@@ -248,12 +248,11 @@ final class OperationChanges {
   private static void forgetOld(ImageEdit edit) {
     List<Long> ended = new ArrayList<>();
     edit.operations()
-        .forEach(
-            (id, operation) -> {
-              if (!operation.isRunning()) {
-                ended.add(id);
-              }
-            });
+        .forEach((id, operation) -> {
+          if (!operation.isRunning()) {
+            ended.add(id);
+          }
+        });
     for (int i = 0; i < ended.size() - ENDED_MAX; i++) {
       edit.operations().remove(ended.get(i));
     }

@@ -31,15 +31,14 @@ final class PartitionRestarts {
       return Decision.refuse(ClusterErrors.partitionsChanged());
     }
     return restart(edit, lost.topic(), Map.of(lost.partition().partition(), command))
-        .then(
-            ok ->
-                note(
-                    edit,
-                    edit.before().nextRaftGroupId(),
-                    "restored from the object store by "
-                        + command.getRequestedBy()
-                        + "; it goes on at offset "
-                        + command.getEndOffset()));
+        .then(ok ->
+            note(
+                edit,
+                edit.before().nextRaftGroupId(),
+                "restored from the object store by "
+                    + command.getRequestedBy()
+                    + "; it goes on at offset "
+                    + command.getEndOffset()));
   }
 
   static Decision<Ok> startEmpty(ImageEdit edit, StartEmpty command) {

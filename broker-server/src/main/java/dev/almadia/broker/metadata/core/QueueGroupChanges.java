@@ -68,22 +68,20 @@ final class QueueGroupChanges {
       String where = " on topic '" + topic.getKey() + "'";
       verdict =
           verdict
-              .then(
-                  ok ->
-                      QueueErrors.checkLimit(
-                          name,
-                          "queues" + where,
-                          topic.getValue().getCount(),
-                          QueueImage.TOPIC_QUEUES_MAX,
-                          "delete unused ones"))
-              .then(
-                  ok ->
-                      QueueErrors.checkLimit(
-                          name,
-                          "open records" + where,
-                          topic.getValue().getSum(),
-                          QueueImage.OPEN_MAX,
-                          "lower max_open of this or another queue group"));
+              .then(ok ->
+                  QueueErrors.checkLimit(
+                      name,
+                      "queues" + where,
+                      topic.getValue().getCount(),
+                      QueueImage.TOPIC_QUEUES_MAX,
+                      "delete unused ones"))
+              .then(ok ->
+                  QueueErrors.checkLimit(
+                      name,
+                      "open records" + where,
+                      topic.getValue().getSum(),
+                      QueueImage.OPEN_MAX,
+                      "lower max_open of this or another queue group"));
     }
     return verdict;
   }
@@ -105,17 +103,15 @@ final class QueueGroupChanges {
       }
       QueueImage old = new QueueImage(group, stored, topic);
       StoredQueue.Builder queue = stored.toBuilder().clearStarts().addAllStarts(old.starts());
-      commands.forEach(
-          (number, command) -> {
-            long saved =
-                command.getQueueOffsetsOrDefault(old.name(), old.start(number).getOffset());
-            long offset = Math.max(saved, command.getSource().getStartOffset());
-            queue.setStarts(
-                number,
-                QueueStart.newBuilder()
-                    .setId(edit.index())
-                    .setOffset(Math.min(offset, command.getEndOffset())));
-          });
+      commands.forEach((number, command) -> {
+        long saved = command.getQueueOffsetsOrDefault(old.name(), old.start(number).getOffset());
+        long offset = Math.max(saved, command.getSource().getStartOffset());
+        queue.setStarts(
+            number,
+            QueueStart.newBuilder()
+                .setId(edit.index())
+                .setOffset(Math.min(offset, command.getEndOffset())));
+      });
       edit.queueGroups()
           .put(old.name(), old.groupWith(queue.build()).setRevision(edit.index()).build());
     }
@@ -126,9 +122,8 @@ final class QueueGroupChanges {
     for (StoredQueueGroup group : edit.before().queueGroups().values()) {
       List<StoredQueue> queues =
           QueueImage.of(edit.before(), group).stream()
-              .map(
-                  one ->
-                      one.topic().origin().getMirrorId() == mirrorId ? one.claimed() : one.queue())
+              .map(one ->
+                  one.topic().origin().getMirrorId() == mirrorId ? one.claimed() : one.queue())
               .toList();
       if (!queues.equals(group.getQueuesList())) {
         edit.queueGroups()

@@ -50,9 +50,8 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
   /** The queues of a group of this image. */
   public static List<QueueImage> of(MetadataImage image, StoredQueueGroup group) {
     return group.getQueuesList().stream()
-        .map(
-            queue ->
-                new QueueImage(group, queue, Objects.requireNonNull(image.topic(queue.getTopic()))))
+        .map(queue ->
+            new QueueImage(group, queue, Objects.requireNonNull(image.topic(queue.getTopic()))))
         .toList();
   }
 

@@ -62,22 +62,20 @@ final class RecoveryChanges {
                 .setGroupId(WHOLE_ORDER)
                 .setMessage(command.getMessage())
                 .build())
-        .then(
-            ok ->
-                OperationChanges.begin(
-                    edit, command.getOperation(), command.getOperation().getMovesCount()));
+        .then(ok ->
+            OperationChanges.begin(
+                edit, command.getOperation(), command.getOperation().getMovesCount()));
   }
 
   /** A disk may have returned since the plan, or the planning broker's metadata may have lagged. */
   private static boolean isAsPlanned(MetadataImage image, StartRecovery command) {
     return image.disks().equals(command.getDisksList())
         && command.getOperation().getMovesList().stream()
-            .allMatch(
-                move -> {
-                  PartitionOfTopic placed = image.partitionOf(move.getGroupId());
-                  return placed == null
-                      || placed.partition().replicas().equals(move.getExpectedBrokerIdsList());
-                });
+            .allMatch(move -> {
+              PartitionOfTopic placed = image.partitionOf(move.getGroupId());
+              return placed == null
+                  || placed.partition().replicas().equals(move.getExpectedBrokerIdsList());
+            });
   }
 
   private static void skipLife(ImageEdit edit, LostReplica replica) {

@@ -87,13 +87,12 @@ final class TopicChanges {
   private static List<PartitionImage> created(
       List<Assignment> assignments, int firstNumber, long firstRaftGroupId, long index) {
     return IntStream.range(0, assignments.size())
-        .mapToObj(
-            i ->
-                PartitionImage.created(
-                    firstNumber + i,
-                    firstRaftGroupId + i,
-                    assignments.get(i).getBrokerIdsList(),
-                    index))
+        .mapToObj(i ->
+            PartitionImage.created(
+                firstNumber + i,
+                firstRaftGroupId + i,
+                assignments.get(i).getBrokerIdsList(),
+                index))
         .toList();
   }
 

@@ -104,11 +104,10 @@ public record Completeness(
     List<MirrorGap> found =
         gaps.stream()
             .filter(gap -> isAsked.test(gap.getTopic()))
-            .map(
-                gap ->
-                    hasEnded && gap.getTopic().isEmpty()
-                        ? gap.toBuilder().setKind(MIRROR_GAP_KIND_LEFT_OUT).build()
-                        : gap)
+            .map(gap ->
+                hasEnded && gap.getTopic().isEmpty()
+                    ? gap.toBuilder().setKind(MIRROR_GAP_KIND_LEFT_OUT).build()
+                    : gap)
             .distinct()
             .sorted(MirrorGaps.MOST_SERIOUS_FIRST)
             .toList();
@@ -144,12 +143,11 @@ public record Completeness(
     }
     open.removeAll(explained);
     return open.stream()
-        .map(
-            topic ->
-                MirrorCode.NOT_COMPARED.gap(
-                    MIRROR_GAP_KIND_BEHIND,
-                    topic,
-                    "its settings, groups or schemas are not compared yet"))
+        .map(topic ->
+            MirrorCode.NOT_COMPARED.gap(
+                MIRROR_GAP_KIND_BEHIND,
+                topic,
+                "its settings, groups or schemas are not compared yet"))
         .toList();
   }
 
@@ -192,16 +190,15 @@ public record Completeness(
     }
     byReason
         .asMap()
-        .forEach(
-            (reason, left) ->
-                gaps.add(
-                    MirrorCode.NOT_MIRRORED.gap(
-                        MIRROR_GAP_KIND_LEFT_OUT,
-                        "",
-                        "the topics "
-                            + MirrorStatus.listOf(left, NAMED_TOPICS_MAX, ", ")
-                            + " are left out, because "
-                            + reason)));
+        .forEach((reason, left) ->
+            gaps.add(
+                MirrorCode.NOT_MIRRORED.gap(
+                    MIRROR_GAP_KIND_LEFT_OUT,
+                    "",
+                    "the topics "
+                        + MirrorStatus.listOf(left, NAMED_TOPICS_MAX, ", ")
+                        + " are left out, because "
+                        + reason)));
     if (here.isEmpty() && byReason.size() == ofSource.size()) {
       gaps.add(
           MirrorCode.NO_TOPICS.gap(
@@ -221,9 +218,8 @@ public record Completeness(
           source == null ? null : MirrorStatus.written(topic, source, facts.reports, facts.ranges);
       return Stream.of(written, MirrorStatus.cutOff(topic, facts.reports))
           .filter(Objects::nonNull)
-          .map(
-              note ->
-                  MirrorGaps.of(name, note).toBuilder().setKind(MIRROR_GAP_KIND_LEFT_OUT).build())
+          .map(note ->
+              MirrorGaps.of(name, note).toBuilder().setKind(MIRROR_GAP_KIND_LEFT_OUT).build())
           .toList();
     }
     MirrorNote mismatch = SourceTopic.mismatch(topic, source);
@@ -270,12 +266,11 @@ public record Completeness(
   private static List<MirrorGap> gapsOf(
       String topic, Collection<MirrorNote> notes, boolean needsVerify) {
     return notes.stream()
-        .map(
-            note ->
-                needsVerify && MirrorCode.TOMBSTONES_AT_RISK.isOf(note)
-                    ? MirrorCode.TOMBSTONES_AT_RISK.gap(
-                        MIRROR_GAP_KIND_BLOCKED, topic, note.getMessage())
-                    : MirrorGaps.of(topic, note))
+        .map(note ->
+            needsVerify && MirrorCode.TOMBSTONES_AT_RISK.isOf(note)
+                ? MirrorCode.TOMBSTONES_AT_RISK.gap(
+                    MIRROR_GAP_KIND_BLOCKED, topic, note.getMessage())
+                : MirrorGaps.of(topic, note))
         .toList();
   }
 

@@ -81,11 +81,10 @@ public final class MirrorGaps {
             .map(MirrorGap::getGroup)
             .collect(Collectors.toSet());
     return part.groups().stream()
-        .filter(
-            group ->
-                group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED
-                    || (group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_MOVED
-                        && leftOut.contains(group.getGroup())))
+        .filter(group ->
+            group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_NOT_COPIED
+                || (group.getState() == MirrorGroupState.MIRROR_GROUP_STATE_MOVED
+                    && leftOut.contains(group.getGroup())))
         .flatMap(group -> group.getTopicsList().stream());
   }
 
@@ -101,14 +100,13 @@ public final class MirrorGaps {
                 before.gaps().stream().filter(gap -> isBlocked(gap) || !counts(gap)))
             .toList(),
         before.groups().stream()
-            .map(
-                group ->
-                    group.getState() != MirrorGroupState.MIRROR_GROUP_STATE_READY
-                        ? group
-                        : group.toBuilder()
-                            .setState(MirrorGroupState.MIRROR_GROUP_STATE_WAITING)
-                            .setReason("its position on the source cannot be read now")
-                            .build())
+            .map(group ->
+                group.getState() != MirrorGroupState.MIRROR_GROUP_STATE_READY
+                    ? group
+                    : group.toBuilder()
+                        .setState(MirrorGroupState.MIRROR_GROUP_STATE_WAITING)
+                        .setReason("its position on the source cannot be read now")
+                        .build())
             .toList());
   }
 
@@ -126,12 +124,11 @@ public final class MirrorGaps {
   /** A gap that the caller may not see still counts, without its names. */
   public static List<MirrorGap> visible(List<MirrorGap> gaps, Predicate<MirrorGap> isSeen) {
     return gaps.stream()
-        .map(
-            gap ->
-                isSeen.test(gap)
-                    ? gap
-                    : MirrorCode.NOT_SHOWN.gap(
-                        gap.getKind(), "", "the copy lacks something that you may not describe"))
+        .map(gap ->
+            isSeen.test(gap)
+                ? gap
+                : MirrorCode.NOT_SHOWN.gap(
+                    gap.getKind(), "", "the copy lacks something that you may not describe"))
         .distinct()
         .toList();
   }

@@ -19,12 +19,11 @@ public final class MirrorReports {
 
   /** Of two reports on a partition, that of the higher term counts. */
   public MirrorReports(List<MirrorReport> all) {
-    all.forEach(
-        report ->
-            byRaftGroup.merge(
-                report.getGroupId(),
-                report,
-                (one, other) -> one.getTerm() > other.getTerm() ? one : other));
+    all.forEach(report ->
+        byRaftGroup.merge(
+            report.getGroupId(),
+            report,
+            (one, other) -> one.getTerm() > other.getTerm() ? one : other));
   }
 
   /**

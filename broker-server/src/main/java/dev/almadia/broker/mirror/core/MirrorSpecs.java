@@ -88,12 +88,11 @@ public final class MirrorSpecs {
     return checkName("mirror", mirror.getMirror())
         .then(ok -> checkAddress(mirror))
         .then(ok -> checkTopics(mirror))
-        .then(
-            ok ->
-                bytesPerSecond(mirror) >= RATE_MIN
-                    ? Decision.accept(mirror)
-                    : invalid(
-                        "bytes_per_second", mirror.getBytesPerSecond(), "must be at least 64 KiB"));
+        .then(ok ->
+            bytesPerSecond(mirror) >= RATE_MIN
+                ? Decision.accept(mirror)
+                : invalid(
+                    "bytes_per_second", mirror.getBytesPerSecond(), "must be at least 64 KiB"));
   }
 
   private static Decision<Ok> checkName(String field, String name) {
@@ -192,12 +191,11 @@ public final class MirrorSpecs {
   public static MetadataCommand setOrigins(
       List<TopicImage> topics, Function<TopicImage, MirrorOrigin.Builder> originOf, long nowMs) {
     SetTopicMirror.Builder set = SetTopicMirror.newBuilder();
-    topics.forEach(
-        topic ->
-            set.addTopicsBuilder()
-                .setTopic(topic.name())
-                .setExpectedRevision(topic.revision())
-                .setOrigin(originOf.apply(topic)));
+    topics.forEach(topic ->
+        set.addTopicsBuilder()
+            .setTopic(topic.name())
+            .setExpectedRevision(topic.revision())
+            .setOrigin(originOf.apply(topic)));
     return MetadataCommand.newBuilder().setTimeMs(nowMs).setSetTopicMirror(set).build();
   }
 

@@ -335,11 +335,10 @@ public final class QueuePlan {
       gaps(MirrorCode.SETTINGS_NOT_COPIED, LEFT_OUT, source.lacking());
     }
     if (!queues.stream()
-        .allMatch(
-            queue ->
-                queue.isCopy()
-                    && !queue.origin().getConfigured()
-                    && queue.origin().getMirrorId() == mirrorId)) {
+        .allMatch(queue ->
+            queue.isCopy()
+                && !queue.origin().getConfigured()
+                && queue.origin().getMirrorId() == mirrorId)) {
       if (!QueueImage.withDefaults(config).equals(QueueImage.withDefaults(before.getConfig()))) {
         gaps(
             MirrorCode.SETTINGS_NOT_COPIED,

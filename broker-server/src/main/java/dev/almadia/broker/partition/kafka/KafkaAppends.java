@@ -149,15 +149,14 @@ public final class KafkaAppends {
             call.countedFor(request.getPrincipal()),
             false,
             written::complete));
-    return written.thenApply(
-        result -> {
-          budget.giveBack(account, bytes);
-          if (result instanceof AppendResult.Failed failed) {
-            throw new BrokerException(failed.error());
-          }
-          return AppendKafkaResponse.newBuilder()
-              .addAllResults(((AppendResult.Applied) result).forwarded())
-              .build();
-        });
+    return written.thenApply(result -> {
+      budget.giveBack(account, bytes);
+      if (result instanceof AppendResult.Failed failed) {
+        throw new BrokerException(failed.error());
+      }
+      return AppendKafkaResponse.newBuilder()
+          .addAllResults(((AppendResult.Applied) result).forwarded())
+          .build();
+    });
   }
 }

@@ -71,14 +71,13 @@ public final class KafkaFetches {
     if (!request.getRack().isEmpty()) {
       return new RackReads(reads)
           .plan(request)
-          .thenCompose(
-              plan ->
-                  new LocalKafkaFetch(
-                          new LocalKafkaFetch.Parts(reads, cursors, checked, executor, pool, plan),
-                          request,
-                          memory,
-                          call.context())
-                      .startOnExecutor());
+          .thenCompose(plan ->
+              new LocalKafkaFetch(
+                      new LocalKafkaFetch.Parts(reads, cursors, checked, executor, pool, plan),
+                      request,
+                      memory,
+                      call.context())
+                  .startOnExecutor());
     }
     var parts =
         new LocalKafkaFetch.Parts(reads, cursors, checked, executor, pool, RackReads.Plan.NONE);
@@ -152,28 +151,25 @@ public final class KafkaFetches {
         return new LocalKafkaFetch(parts, request, memory, context).start();
       }
       return askAllNow(context)
-          .thenCompose(
-              all -> {
-                long bytes = bytesOf(all);
-                if (bytes >= request.getMinBytes()
-                    || request.getMaxWaitMs() <= 0
-                    || all.stream().anyMatch(KafkaReadResult::hasFailure)) {
-                  return CompletableFuture.completedFuture(all);
-                }
-                // A waiting fetch holds no records, so those that were too few are read again.
-                results.replaceAll(
-                    result -> result.toBuilder().clearPieces().clearAborted().build());
-                buffers.forEach(PooledBuffers::release);
-                buffers.clear();
-                return bytes == 0
-                    ? awaitFirst(context)
-                    : awaitFirst(context).thenCompose(unused -> askAllNow(context));
-              })
-          .thenApply(
-              all -> {
-                memory.own(buffers);
-                return all;
-              });
+          .thenCompose(all -> {
+            long bytes = bytesOf(all);
+            if (bytes >= request.getMinBytes()
+                || request.getMaxWaitMs() <= 0
+                || all.stream().anyMatch(KafkaReadResult::hasFailure)) {
+              return CompletableFuture.completedFuture(all);
+            }
+            // A waiting fetch holds no records, so those that were too few are read again.
+            results.replaceAll(result -> result.toBuilder().clearPieces().clearAborted().build());
+            buffers.forEach(PooledBuffers::release);
+            buffers.clear();
+            return bytes == 0
+                ? awaitFirst(context)
+                : awaitFirst(context).thenCompose(_ -> askAllNow(context));
+          })
+          .thenApply(all -> {
+            memory.own(buffers);
+            return all;
+          });
     }
 
     private CompletableFuture<List<KafkaReadResult>> askAllNow(Context context) {
@@ -184,14 +180,13 @@ public final class KafkaFetches {
     private CompletableFuture<List<KafkaReadResult>> awaitFirst(Context context) {
       Context.CancellableContext waits = ChildContexts.of(context, broker.timers());
       CompletableFuture<Answer> first = new CompletableFuture<>();
-      int unused = memory.reserve(0);
+      int _ = memory.reserve(0);
       askAll(request.getMaxWaitMs(), Math.min(request.getMaxBytes(), memory.floorBytes()), waits)
           .forEach(one -> Async.whenDone(one, (answer, thrown) -> first.complete(answer)));
-      return first.thenApply(
-          answer -> {
-            waits.close();
-            return merge(List.of(answer));
-          });
+      return first.thenApply(answer -> {
+        waits.close();
+        return merge(List.of(answer));
+      });
     }
 
     private List<KafkaReadResult> merge(List<Answer> answers) {
@@ -207,25 +202,23 @@ public final class KafkaFetches {
     /** Each leader gets an equal share of the bytes. The futures never fail. */
     private List<CompletableFuture<Answer>> askAll(int waitMs, int bytesMax, Context context) {
       List<CompletableFuture<Answer>> answers = new ArrayList<>();
-      byLeader.forEach(
-          (leader, items) -> {
-            FetchKafkaRequest part =
-                FetchKafkaRequest.newBuilder()
-                    .addAllReads(items.stream().map(request::getReads).toList())
-                    .setMinBytes(-Math.floorDiv(-request.getMinBytes(), byLeader.size()))
-                    .setMaxBytes(Math.min(FORWARDED_BYTES_MAX, bytesMax / byLeader.size()))
-                    .setMaxWaitMs(waitMs)
-                    .setReadCommitted(request.getReadCommitted())
-                    .build();
-            answers.add(
-                ask(leader, items, part, context)
-                    .exceptionally(
-                        thrown ->
-                            new Answer(
-                                items,
-                                Collections.nCopies(items.size(), failure(Async.errorOf(thrown))),
-                                List.of())));
-          });
+      byLeader.forEach((leader, items) -> {
+        FetchKafkaRequest part =
+            FetchKafkaRequest.newBuilder()
+                .addAllReads(items.stream().map(request::getReads).toList())
+                .setMinBytes(-Math.floorDiv(-request.getMinBytes(), byLeader.size()))
+                .setMaxBytes(Math.min(FORWARDED_BYTES_MAX, bytesMax / byLeader.size()))
+                .setMaxWaitMs(waitMs)
+                .setReadCommitted(request.getReadCommitted())
+                .build();
+        answers.add(
+            ask(leader, items, part, context)
+                .exceptionally(thrown ->
+                    new Answer(
+                        items,
+                        Collections.nCopies(items.size(), failure(Async.errorOf(thrown))),
+                        List.of())));
+      });
       return answers;
     }
 

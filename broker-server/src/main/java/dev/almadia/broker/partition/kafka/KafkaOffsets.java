@@ -91,11 +91,10 @@ public final class KafkaOffsets {
   public CompletableFuture<ResolveKafkaResponse> resolveHere(
       ResolveKafkaRequest request, CallContext call) {
     return resolve(request.getQueriesList(), call)
-        .thenApply(
-            results ->
-                ResolveKafkaResponse.newBuilder()
-                    .addAllResults(results.stream().map(KafkaOffsets::messageOf).toList())
-                    .build());
+        .thenApply(results ->
+            ResolveKafkaResponse.newBuilder()
+                .addAllResults(results.stream().map(KafkaOffsets::messageOf).toList())
+                .build());
   }
 
   private static KafkaOffsetResult messageOf(Decision<KafkaOffsetResult> result) {
@@ -192,10 +191,9 @@ public final class KafkaOffsets {
         Features.check(Feature.KAFKA, broker.image())
             .then(ok -> TopicMirrors.checkOwn(known.topic(), "be trimmed"))
             .then(ok -> leader.partition().trims().checkOwn(known.topic().name()))
-            .then(
-                ok ->
-                    Positions.checkRange(
-                        known.topic().name(), known.partition().partition(), offset, view));
+            .then(ok ->
+                Positions.checkRange(
+                    known.topic().name(), known.partition().partition(), offset, view));
     return Async.ifAccepted(allowed, ok -> leader.partition().trims().hideBefore(offset))
         .thenCompose(ok -> leader.partition().confirmLeader())
         .thenApply(GroupView::logStartOffset);
@@ -231,9 +229,8 @@ public final class KafkaOffsets {
               request,
               Forwarder.Effect.READ,
               broker.deadlineAfter(leaders.retryMs() / 2))
-          .thenApply(
-              response ->
-                  response.getResultsList().stream().map(KafkaOffsets::decisionOf).toList());
+          .thenApply(response ->
+              response.getResultsList().stream().map(KafkaOffsets::decisionOf).toList());
     }
   }
 }

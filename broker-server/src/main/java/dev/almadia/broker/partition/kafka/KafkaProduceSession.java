@@ -132,13 +132,12 @@ public final class KafkaProduceSession {
     }
     return request
         .answer()
-        .thenApply(
-            answer -> {
-              if (!answer.isRefused()) {
-                broker.measurements().latencies().produce().record(broker.nanoTime() - startNanos);
-              }
-              return answer;
-            });
+        .thenApply(answer -> {
+          if (!answer.isRefused()) {
+            broker.measurements().latencies().produce().record(broker.nanoTime() - startNanos);
+          }
+          return answer;
+        });
   }
 
   private void checkNext() {
@@ -161,12 +160,11 @@ public final class KafkaProduceSession {
           if (!hasRoom && !result.isRefused() && !maybeTakeRoom(request, result.value().batch())) {
             return;
           }
-          execute(
-              () -> {
-                if (maybeFinishCheck(result)) {
-                  checkNext();
-                }
-              });
+          execute(() -> {
+            if (maybeFinishCheck(result)) {
+              checkNext();
+            }
+          });
         };
     if (!broker.readPool().of(request.call().caller()).maybeRun(task)) {
       Async.schedule(broker, () -> checkOnReadPool(request, hasRoom), POOL_PAUSE_MS);
@@ -198,14 +196,13 @@ public final class KafkaProduceSession {
     try {
       return KafkaChecks.check(
               request.batch(), request.topic(), broker.image(), broker.wallMillis())
-          .then(
-              valid ->
-                  request.batch().isTransactional() && request.transactional().name().isEmpty()
-                      ? Decision.refuse(
-                          TransactionErrors.kafka(
-                              "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-                              "A transactional batch needs a transactional id that the caller may use"))
-                      : Decision.accept(valid));
+          .then(valid ->
+              request.batch().isTransactional() && request.transactional().name().isEmpty()
+                  ? Decision.refuse(
+                      TransactionErrors.kafka(
+                          "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
+                          "A transactional batch needs a transactional id that the caller may use"))
+                  : Decision.accept(valid));
     } catch (RuntimeException e) {
       return Decision.refuse(Async.errorOf(e));
     }
@@ -234,11 +231,10 @@ public final class KafkaProduceSession {
     Async.whenDone(
         verdict,
         (decision, thrown) ->
-            execute(
-                () -> {
-                  finish.run();
-                  checkNext();
-                }));
+            execute(() -> {
+              finish.run();
+              checkNext();
+            }));
     return false;
   }
 

@@ -47,7 +47,7 @@ final class KafkaRestarts {
     if (!refused.isEmpty()) {
       refused.computeIfPresent(
           request.raftGroupId(),
-          (unused, lowest) -> new Start(request.batch()).precedes(lowest) ? null : lowest);
+          (_, lowest) -> new Start(request.batch()).precedes(lowest) ? null : lowest);
     }
   }
 

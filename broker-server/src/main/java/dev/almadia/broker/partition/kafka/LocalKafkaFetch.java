@@ -258,9 +258,8 @@ final class LocalKafkaFetch {
     CheckedPieces.Run run = maySendFiles ? checked.find(logOf(view, list), range) : null;
     if (run != null) {
       count(known, run.records(), run.bytes());
-      traffic.add(
-          () ->
-              Metric.KAFKA_SENDFILE_BYTES.counter(broker.meters()).increment((double) run.bytes()));
+      traffic.add(() ->
+          Metric.KAFKA_SENDFILE_BYTES.counter(broker.meters()).increment((double) run.bytes()));
       return reached(run.nextOffset(), view, list).addAllRanges(run.ranges()).build();
     }
     var sink =

@@ -70,15 +70,12 @@ record RackReads(PartitionReads reads) {
         CompletableFuture<List<PeerStatus>> peers = new CompletableFuture<>();
         broker.raft().peers(id, peers::complete);
         asked.add(
-            peers.thenAccept(
-                all ->
-                    all.stream()
-                        .filter(
-                            peer ->
-                                mayServe(peer, view, read)
-                                    && isIn(request.getRack(), peer.brokerId()))
-                        .findFirst()
-                        .ifPresent(peer -> plan.preferred().put(id, peer.brokerId()))));
+            peers.thenAccept(all ->
+                all.stream()
+                    .filter(peer ->
+                        mayServe(peer, view, read) && isIn(request.getRack(), peer.brokerId()))
+                    .findFirst()
+                    .ifPresent(peer -> plan.preferred().put(id, peer.brokerId()))));
       }
     }
     return Async.all(asked).thenApply(all -> plan);

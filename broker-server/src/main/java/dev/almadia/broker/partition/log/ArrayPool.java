@@ -63,7 +63,7 @@ final class ArrayPool {
     Arrays.fill(array, 0, WIPED_BYTES, (byte) -1);
     while (freeBytes + length > freeBytesMax) {
       // The sizes in use have changed, so drop the size that is farthest from this one.
-      var unused =
+      var _ =
           remove(
               (long) length * length > (long) free.firstKey() * free.lastKey()
                   ? free.firstKey()

@@ -139,33 +139,31 @@ public final class DamagedLogs {
     return !request.getAllDamage()
         ? digest
         : Async.decided(digest)
-            .thenCompose(
-                outcome -> {
-                  boolean isCorrupt =
-                      outcome.isRefused()
-                          && outcome.error().reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION;
-                  if (!isCorrupt && broker.raft().damage(request.getGroupId()).isEmpty()) {
-                    return digest;
-                  }
-                  return broker
-                      .readPool()
-                      .supply(() -> survey(request))
-                      .thenCompose(
-                          found ->
-                              found.isEmpty()
-                                  ? digest
-                                  : Async.refused(
-                                      BrokerError.of(
-                                          ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-                                          "The replica on broker "
-                                              + broker.brokerId()
-                                              + " is damaged: it cannot read "
-                                              + DamageTexts.of(found),
-                                          "broker_id",
-                                          broker.brokerId(),
-                                          "group_id",
-                                          request.getGroupId())));
-                });
+            .thenCompose(outcome -> {
+              boolean isCorrupt =
+                  outcome.isRefused()
+                      && outcome.error().reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION;
+              if (!isCorrupt && broker.raft().damage(request.getGroupId()).isEmpty()) {
+                return digest;
+              }
+              return broker
+                  .readPool()
+                  .supply(() -> survey(request))
+                  .thenCompose(found ->
+                      found.isEmpty()
+                          ? digest
+                          : Async.refused(
+                              BrokerError.of(
+                                  ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+                                  "The replica on broker "
+                                      + broker.brokerId()
+                                      + " is damaged: it cannot read "
+                                      + DamageTexts.of(found),
+                                  "broker_id",
+                                  broker.brokerId(),
+                                  "group_id",
+                                  request.getGroupId())));
+            });
   }
 
   /** Keeps its own list, because repairs end the known ranges while it reads. */

@@ -80,7 +80,7 @@ final class EntryBatches {
    */
   void read(Entry entry, long fromOffset, Receiver receiver) {
     if (entry.kind() == EntryKind.LOST) {
-      boolean unused =
+      boolean _ =
           receiver.lose(
               LostRanges.of(fromOffset, entry.nextOffset(), entry.header().maxTimestampMs()));
       return;
@@ -88,7 +88,7 @@ final class EntryBatches {
     ByteSlice payload = ByteSlice.of(entry.payloadView());
     StoredBatches.Stored stored = StoredBatches.read(payload);
     if (!stored.transaction().isRelease()) {
-      boolean unused = receiver.take(ReadableBatch.of(payload, stored));
+      boolean _ = receiver.take(ReadableBatch.of(payload, stored));
       return;
     }
     List<StagedRange> ranges = new ArrayList<>();

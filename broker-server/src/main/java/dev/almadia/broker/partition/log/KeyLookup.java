@@ -186,7 +186,7 @@ final class KeyLookup {
     if (Math.max(unrolled, KeyTable.offsetOf(place)) < keys.unread.getToOffset()) {
       // The damaged batch may have a newer value. This read fails until the damage has ended.
       long offset = Math.max(unrolled, keys.unread.getFromOffset());
-      Scan unused = reader.scan(view, list, new Scan.Range(offset, 0, 1), Scan.UNCHANGED);
+      Scan _ = reader.scan(view, list, new Scan.Range(offset, 0, 1), Scan.UNCHANGED);
       forget();
       throw unindexed(offset, end);
     }

@@ -28,11 +28,10 @@ public final class LastEntries {
     return partitions
         .broker
         .readPool()
-        .supply(
-            () -> {
-              answer.getReplicasBuilderList().forEach(this::look);
-              return answer.build();
-            });
+        .supply(() -> {
+          answer.getReplicasBuilderList().forEach(this::look);
+          return answer.build();
+        });
   }
 
   /** The offset after the last entry of each held replica, by Raft group. */
@@ -40,20 +39,18 @@ public final class LastEntries {
     return partitions
         .broker
         .readPool()
-        .supply(
-            () -> {
-              Map<Long, Long> ends = new TreeMap<>();
-              for (GroupView view : views) {
-                EntryHeader last =
-                    lastReadable(view.groupId(), view.firstIndex(), view.lastIndex());
-                ends.put(
-                    view.groupId(),
-                    Math.max(
-                        view.highWatermark(),
-                        last == null ? view.logStartOffset() : last.nextOffset()));
-              }
-              return ends;
-            });
+        .supply(() -> {
+          Map<Long, Long> ends = new TreeMap<>();
+          for (GroupView view : views) {
+            EntryHeader last = lastReadable(view.groupId(), view.firstIndex(), view.lastIndex());
+            ends.put(
+                view.groupId(),
+                Math.max(
+                    view.highWatermark(),
+                    last == null ? view.logStartOffset() : last.nextOffset()));
+          }
+          return ends;
+        });
   }
 
   private void look(ReplicaReport.Builder report) {

@@ -78,12 +78,11 @@ public final class LocalLosses {
 
   /** Searches from the start of the log, and from each range that is known to be damaged. */
   public CompletableFuture<FindDamageResponse> find(long raftGroupId) {
-    return reading(
-        () ->
-            FindDamageResponse.newBuilder()
-                .addAllIndexes(search(raftGroupId))
-                .setHasSegments(!segments.shelf(raftGroupId).names().isEmpty())
-                .build());
+    return reading(() ->
+        FindDamageResponse.newBuilder()
+            .addAllIndexes(search(raftGroupId))
+            .setHasSegments(!segments.shelf(raftGroupId).names().isEmpty())
+            .build());
   }
 
   private List<Long> search(long raftGroupId) {
@@ -116,14 +115,12 @@ public final class LocalLosses {
     long raftGroupId = request.getGroupId();
     // The state comes last, so that it includes an entry that was applied during the reads.
     return reading(() -> readAround(raftGroupId, request.getIndexesList()))
-        .thenCompose(
-            entries ->
-                context
-                    .raft()
-                    .memory(raftGroupId, request.getIndexesList())
-                    .thenCompose(
-                        memory ->
-                            reading(() -> evidence(raftGroupId, entries, memory.orElse(null)))));
+        .thenCompose(entries ->
+            context
+                .raft()
+                .memory(raftGroupId, request.getIndexesList())
+                .thenCompose(
+                    memory -> reading(() -> evidence(raftGroupId, entries, memory.orElse(null)))));
   }
 
   private List<EntryEvidence> readAround(long raftGroupId, List<Long> indexes) {
@@ -266,11 +263,10 @@ public final class LocalLosses {
       return Async.refused(LossMessages.planChanged());
     }
     return reading(() -> unwritten(raftGroupId, entries))
-        .thenCompose(
-            left ->
-                context
-                    .raft()
-                    .repair(new Repair(raftGroupId, context.raft().replicaId(raftGroupId), left)))
+        .thenCompose(left ->
+            context
+                .raft()
+                .repair(new Repair(raftGroupId, context.raft().replicaId(raftGroupId), left)))
         .whenComplete(
             (synced, thrown) -> partitions.get(raftGroupId).segments().openBlocks().doubt())
         .thenCompose(synced -> reading(() -> readBack(raftGroupId, entries)))
@@ -308,18 +304,17 @@ public final class LocalLosses {
   private <T> CompletableFuture<T> reading(Supplier<T> work) {
     return context
         .readPool()
-        .supply(
-            () -> {
-              try {
-                return work.get();
-              } catch (StoreException e) {
-                throw e.reason() == StoreException.Reason.INACCESSIBLE
-                    ? StoreFailures.inaccessible(e, context.brokerId())
-                    : failed(String.valueOf(e.getMessage()));
-              } catch (NewerVersionException e) {
-                throw failed("a newer version wrote " + e.found());
-              }
-            });
+        .supply(() -> {
+          try {
+            return work.get();
+          } catch (StoreException e) {
+            throw e.reason() == StoreException.Reason.INACCESSIBLE
+                ? StoreFailures.inaccessible(e, context.brokerId())
+                : failed(String.valueOf(e.getMessage()));
+          } catch (NewerVersionException e) {
+            throw failed("a newer version wrote " + e.found());
+          }
+        });
   }
 
   private BrokerException failed(String why) {

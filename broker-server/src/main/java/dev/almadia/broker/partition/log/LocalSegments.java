@@ -73,12 +73,11 @@ public final class LocalSegments {
         .concurrencyLevel(1)
         .maximumWeight(bytesMax)
         .<Object, Cached>weigher((key, value) -> (int) Math.min(bytesMax, value.memoryBytes()))
-        .removalListener(
-            removal -> {
-              if (removal.wasEvicted() && removal.getValue() != null) {
-                removal.getValue().evicted();
-              }
-            })
+        .removalListener(removal -> {
+          if (removal.wasEvicted() && removal.getValue() != null) {
+            removal.getValue().evicted();
+          }
+        })
         .build();
   }
 
@@ -100,7 +99,7 @@ public final class LocalSegments {
   }
 
   public SegmentShelf shelf(long raftGroupId) {
-    return shelves.computeIfAbsent(raftGroupId, unused -> new SegmentShelf());
+    return shelves.computeIfAbsent(raftGroupId, _ -> new SegmentShelf());
   }
 
   /** The Raft groups that have or should have files. Removing one forgets its shelf. */

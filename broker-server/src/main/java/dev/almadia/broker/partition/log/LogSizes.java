@@ -120,12 +120,11 @@ public final class LogSizes {
     Partition partition = partitions.get(raftGroup);
     return partition
         .refine(lane, estimate, () -> partition.trims().exactKeptBytes(view))
-        .thenAccept(
-            bytes -> {
-              synchronized (sizes) {
-                sizes.put(raftGroup, new Size(bytes, context.nanoTime()));
-              }
-            });
+        .thenAccept(bytes -> {
+          synchronized (sizes) {
+            sizes.put(raftGroup, new Size(bytes, context.nanoTime()));
+          }
+        });
   }
 
   /** The size is exact for partitions, and the store's estimate for other Raft groups. */

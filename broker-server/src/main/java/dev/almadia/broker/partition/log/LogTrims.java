@@ -357,7 +357,7 @@ public final class LogTrims {
 
   /** The first batch that is kept and in no segment; null if there is none on the disk. Blocks. */
   public @Nullable LoggedBatch firstUnrolled(GroupView view) {
-    LoggedBatch unused = isEmpty(view) ? null : first(view);
+    LoggedBatch _ = isEmpty(view) ? null : first(view);
     First first = known(view);
     return first == null ? null : first.unrolled();
   }
@@ -487,13 +487,9 @@ public final class LogTrims {
    */
   public TrimPoint beyond(GroupView view, RetentionLimits limits, RetentionHold hold) {
     AppendTimeBounds timeBounds = timeBounds(view);
-    return segments.withList(
-        list ->
-            TrimPoint.beyond(
-                stablePart(of(view, list, timeBounds, any -> false)),
-                limits,
-                end(view, limits),
-                hold));
+    return segments.withList(list ->
+        TrimPoint.beyond(
+            stablePart(of(view, list, timeBounds, any -> false)), limits, end(view, limits), hold));
   }
 
   /**
@@ -523,17 +519,16 @@ public final class LogTrims {
    */
   public TrimPoint beyondInObject(GroupView view, RetentionLimits limits, RetentionHold hold) {
     AppendTimeBounds timeBounds = timeBounds(view);
-    return segments.withList(
-        list -> {
-          Predicate<Segment> isFirst = segment -> segment.getFirstOffset() <= view.logStartOffset();
-          PartitionLog log = stablePart(of(view, list, timeBounds, isFirst));
-          TrimPoint point = TrimPoint.beyond(log, limits, end(view, limits), hold);
-          boolean endsInFirst =
-              list.isUploaded(point.startOffset())
-                  && list.numberOf(point.startOffset()) == list.numberOf(view.logStartOffset());
-          keptInObject = endsInFirst ? log.batches().at(point.startOffset()) : null;
-          return point;
-        });
+    return segments.withList(list -> {
+      Predicate<Segment> isFirst = segment -> segment.getFirstOffset() <= view.logStartOffset();
+      PartitionLog log = stablePart(of(view, list, timeBounds, isFirst));
+      TrimPoint point = TrimPoint.beyond(log, limits, end(view, limits), hold);
+      boolean endsInFirst =
+          list.isUploaded(point.startOffset())
+              && list.numberOf(point.startOffset()) == list.numberOf(view.logStartOffset());
+      keptInObject = endsInFirst ? log.batches().at(point.startOffset()) : null;
+      return point;
+    });
   }
 
   /** Finds exactly what is beyond these limits. It may throw NotLoaded. Read pool only. */
@@ -542,21 +537,19 @@ public final class LogTrims {
     RetentionLimits limits = effective(view, wanted);
     TrimPoint whole = beyond(view, limits, RetentionHold.NONE);
     RetentionLimits.LogEnd end = end(view, limits);
-    return segments.withList(
-        list -> {
-          int number = list.numberOf(whole.startOffset());
-          Segment edge =
-              number < list.uploadedCount()
-                      && limits.isOutside(timeBounds.of(startOf(list, number)), end)
-                  ? list.segments().get(number)
-                  : null;
-          Predicate<Segment> mayLoad =
-              segment ->
-                  segment.equals(edge)
-                      || (!whole.isNothing() && cuts(view.logStartOffset(), segment));
-          return TrimPoint.beyond(
-              stablePart(of(view, list, timeBounds, mayLoad)), limits, end, RetentionHold.NONE);
-        });
+    return segments.withList(list -> {
+      int number = list.numberOf(whole.startOffset());
+      Segment edge =
+          number < list.uploadedCount()
+                  && limits.isOutside(timeBounds.of(startOf(list, number)), end)
+              ? list.segments().get(number)
+              : null;
+      Predicate<Segment> mayLoad =
+          segment ->
+              segment.equals(edge) || (!whole.isNothing() && cuts(view.logStartOffset(), segment));
+      return TrimPoint.beyond(
+          stablePart(of(view, list, timeBounds, mayLoad)), limits, end, RetentionHold.NONE);
+    });
   }
 
   /** The least that a segment's first batch can be. If limits keep it, they keep all. */
@@ -569,7 +562,7 @@ public final class LogTrims {
 
   private AppendTimeBounds timeBounds(GroupView view) {
     // Reading the first batch also finds the bounds on the append times of the later ones.
-    LoggedBatch unused = first(view);
+    LoggedBatch _ = first(view);
     First known = cached;
     return known == null ? AppendTimeBounds.ITSELF : known.timeBounds();
   }

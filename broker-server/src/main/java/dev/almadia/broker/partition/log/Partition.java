@@ -173,19 +173,17 @@ public final class Partition {
 
   private <T> CompletableFuture<T> read(ReadPool pool, Supplier<T> work, long startNanos) {
     return readOnce(pool, work)
-        .exceptionallyCompose(
-            thrown -> {
-              if (!(Statuses.unwrap(thrown) instanceof NotLoaded waiting)) {
-                return CompletableFuture.failedFuture(thrown);
-              }
-              return shared
-                  .segments()
-                  .ranges
-                  .await(waiting, startNanos)
-                  .thenCompose(
-                      isInTime ->
-                          isInTime ? read(pool, work, startNanos) : Async.refused(stillLoading()));
-            });
+        .exceptionallyCompose(thrown -> {
+          if (!(Statuses.unwrap(thrown) instanceof NotLoaded waiting)) {
+            return CompletableFuture.failedFuture(thrown);
+          }
+          return shared
+              .segments()
+              .ranges
+              .await(waiting, startNanos)
+              .thenCompose(isInTime ->
+                  isInTime ? read(pool, work, startNanos) : Async.refused(stillLoading()));
+        });
   }
 
   /** A slow link is no failure of the store, so callers simply try again. */
@@ -203,14 +201,13 @@ public final class Partition {
   }
 
   private <T> CompletableFuture<T> readOnce(ReadPool pool, Supplier<T> work) {
-    return pool.supply(
-        () -> {
-          try {
-            return work.get();
-          } catch (StoreException e) {
-            throw new BrokerException(errorOf(e));
-          }
-        });
+    return pool.supply(() -> {
+      try {
+        return work.get();
+      } catch (StoreException e) {
+        throw new BrokerException(errorOf(e));
+      }
+    });
   }
 
   /**
@@ -359,14 +356,13 @@ public final class Partition {
   }
 
   private Backlog backlog(GroupView view, long offset, boolean mayLoad) {
-    return segments.withList(
-        list ->
-            Backlog.of(
-                offset >= list.endOffset()
-                    ? Backlog.batchAt(view, offset, reader, trims)
-                    : segments.batchAt(list, offset, segment -> mayLoad),
-                offset,
-                loggedBytes()));
+    return segments.withList(list ->
+        Backlog.of(
+            offset >= list.endOffset()
+                ? Backlog.batchAt(view, offset, reader, trims)
+                : segments.batchAt(list, offset, segment -> mayLoad),
+            offset,
+            loggedBytes()));
   }
 
   /** The bytes of the batches that are kept, as retention counts them. Blocks. */

@@ -100,14 +100,13 @@ public final class PartitionMemory {
     lastEvictionNanos = broker.nanoTime();
     machine.producers().dateOpeningsBy(broker::wallMillis);
     followTopic();
-    machine.onMemoryChange(
-        () -> {
-          evictableBytes = machine.producers().evictableBytes();
-          oldestUseMs = machine.producers().oldestUseMs();
-          namedCount = machine.producers().namedCount();
-          producers.count(machine.owners().getProducers(), machine.producerBytes());
-          transactions.count(machine.owners().getTransactions(), machine.transactionBytes());
-        });
+    machine.onMemoryChange(() -> {
+      evictableBytes = machine.producers().evictableBytes();
+      oldestUseMs = machine.producers().oldestUseMs();
+      namedCount = machine.producers().namedCount();
+      producers.count(machine.owners().getProducers(), machine.producerBytes());
+      transactions.count(machine.owners().getTransactions(), machine.transactionBytes());
+    });
   }
 
   /** Any thread. */
@@ -150,15 +149,14 @@ public final class PartitionMemory {
     }
     FairShares.Holding ofProducers = producers.reserve(writer, producerBytes);
     FairShares.Holding ofTransactions = transactions.reserve(writer, growth.transactionBytes());
-    return Decision.accept(
-        () -> {
-          ofProducers.close();
-          ofTransactions.close();
-          recordOwners();
-          if (isEvictable && growth.producerBytes() > 0) {
-            shared.eviction.turn();
-          }
-        });
+    return Decision.accept(() -> {
+      ofProducers.close();
+      ofTransactions.close();
+      recordOwners();
+      if (isEvictable && growth.producerBytes() > 0) {
+        shared.eviction.turn();
+      }
+    });
   }
 
   /**
@@ -284,13 +282,12 @@ public final class PartitionMemory {
 
   private void recordOwners() {
     if (producers.needsOwnerEntry() || transactions.needsOwnerEntry()) {
-      proposeAlone(
-          (place, machine) ->
-              PartitionControl.newBuilder()
-                  .setOwners(
-                      StateOwners.newBuilder()
-                          .setProducers(producers.elected())
-                          .setTransactions(transactions.elected())));
+      proposeAlone((place, machine) ->
+          PartitionControl.newBuilder()
+              .setOwners(
+                  StateOwners.newBuilder()
+                      .setProducers(producers.elected())
+                      .setTransactions(transactions.elected())));
     }
   }
 

@@ -328,10 +328,9 @@ public final class PartitionSegments {
     SegmentShelf shelf = shelf();
     return shelf.missing(list()).stream()
         .filter(segment -> shelf.has(segment.getName()) || shelf.isLost(segment))
-        .flatMap(
-            segment ->
-                shelf.unreadable(segment).stream()
-                    .map(range -> LostRanges.asDamage(range, shelf.causeOf(segment))))
+        .flatMap(segment ->
+            shelf.unreadable(segment).stream()
+                .map(range -> LostRanges.asDamage(range, shelf.causeOf(segment))))
         .limit(REPORTED_RANGES_MAX)
         .toList();
   }

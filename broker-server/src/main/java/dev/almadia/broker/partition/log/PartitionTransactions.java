@@ -163,10 +163,9 @@ public final class PartitionTransactions {
           List<DecisionPart> due =
               parts.stream()
                   .filter(part -> isDue(part, machine))
-                  .filter(
-                      part ->
-                          takesWrites
-                              || machine.kafka().openOf(part.getMarker().getProducerId()) != null)
+                  .filter(part ->
+                      takesWrites
+                          || machine.kafka().openOf(part.getMarker().getProducerId()) != null)
                   .toList();
           if (!due.isEmpty()) {
             proposal.markers(place, machine, due);

@@ -65,6 +65,7 @@ public final class PooledBuffers implements ReadBuffers {
   }
 
   /** Where these bytes lie on the disk; null unless they were read from a file into this memory. */
+  @SuppressWarnings("ReferenceEquality")
   public @Nullable Place placeOf(ByteSlice wanted) {
     for (int i = filled.size() - 1; i >= 0; i--) {
       Filled read = filled.get(i);

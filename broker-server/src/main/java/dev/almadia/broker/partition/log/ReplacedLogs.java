@@ -58,11 +58,10 @@ public final class ReplacedLogs {
     }
     boolean isWanted = logs.equals(wanted);
     return Async.waitAtMost(broker, copy.thenApply(ok -> isWanted), WAIT_MS, false)
-        .thenCompose(
-            isDone ->
-                isDone
-                    ? CompletableFuture.completedFuture(Ok.OK)
-                    : Async.refused(refusal("it is still copying")));
+        .thenCompose(isDone ->
+            isDone
+                ? CompletableFuture.completedFuture(Ok.OK)
+                : Async.refused(refusal("it is still copying")));
   }
 
   private CompletableFuture<Ok> copy(ReplacedLog log) {

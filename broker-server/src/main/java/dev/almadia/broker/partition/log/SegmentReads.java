@@ -238,10 +238,9 @@ final class SegmentReads {
         lookUp,
         (place, unreadable) ->
             Optional.of(place)
-                .filter(
-                    any ->
-                        unreadable.stream()
-                            .allMatch(range -> range.getToOffset() <= KeyTable.offsetOf(place))));
+                .filter(any ->
+                    unreadable.stream()
+                        .allMatch(range -> range.getToOffset() <= KeyTable.offsetOf(place))));
   }
 
   /** As {@link SegmentReader#offsetOfTime}. It fails if unreadable offsets may have the time. */

@@ -133,13 +133,13 @@ public final class SegmentShelf {
 
   /** The listed segments that are both here and in the object store, by offset. */
   public synchronized List<Segment> uploaded(SegmentList list) {
-    List<Segment> unused = missing(list);
+    List<Segment> _ = missing(list);
     return uploaded;
   }
 
   /** The listed segments that are only in the object store, by offset. */
   public synchronized List<Segment> absent(SegmentList list) {
-    List<Segment> unused = missing(list);
+    List<Segment> _ = missing(list);
     return absent;
   }
 
@@ -215,7 +215,7 @@ public final class SegmentShelf {
       sweptTerm = standIns.keySet().retainAll(needed) ? -1 : sweptTerm;
     }
     long term = table.appliedTerm();
-    List<Segment> unused = missing(table.list());
+    List<Segment> _ = missing(table.list());
     if (sweptTerm == term) {
       return List.of();
     }

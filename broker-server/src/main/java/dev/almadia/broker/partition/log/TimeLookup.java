@@ -80,7 +80,7 @@ final class TimeLookup implements EntryBatches.Receiver {
     if (!scan(log.indexOfTime(timestampMs), HEADER_SCAN_BYTES) && nextOffset < endOffset) {
       nextOffset = firstAppendedAt(timestampMs - AHEAD_MS);
       if (nextOffset < endOffset) {
-        boolean unused = scan(log.indexOfOffset(nextOffset), SCAN_BYTES_MAX);
+        boolean _ = scan(log.indexOfOffset(nextOffset), SCAN_BYTES_MAX);
       }
     }
     return nextOffset;

@@ -139,9 +139,8 @@ final class BatchParts {
       slots[i] = (slots[i] % topic.partitionsAt(growthCount)) * growthCounts + growthCount - oldest;
     }
     return KeySplitter.split(records, slots, topic.partitions().size() * growthCounts).stream()
-        .map(
-            slot ->
-                new Part(slot.partition() / growthCounts, batch.part(slot), slot.recordIndexes()))
+        .map(slot ->
+            new Part(slot.partition() / growthCounts, batch.part(slot), slot.recordIndexes()))
         .toList();
   }
 

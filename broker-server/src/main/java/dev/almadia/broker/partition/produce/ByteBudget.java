@@ -6,6 +6,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.transport.grpc.CallContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -131,6 +132,7 @@ public final class ByteBudget {
   }
 
   /** The account of a call. A forwarded call was already paced by the first broker. */
+  @SuppressWarnings("ReferenceEquality")
   public static Object accountKey(CallContext call) {
     String principal = call.caller().principal();
     if (call.connection() == CallContext.BROKERS) {
@@ -274,9 +276,10 @@ public final class ByteBudget {
       }
       passedOver = 0;
     }
-    return served;
+    return Collections.unmodifiableList(served);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private boolean hasShare(Account account, long bytes) {
     if (account.caller instanceof Forwarded) {
       return FairShares.admits(bytesMax, taken, account.heldBytes, bytes);
@@ -304,6 +307,7 @@ public final class ByteBudget {
   }
 
   /** Whether this would be the connection's second big batch while others write small ones. */
+  @SuppressWarnings("ReferenceEquality")
   private boolean isInTheWay(Account account, long bytes) {
     return bytes >= BIG_BYTES
         && account.heldBigBatches > 0

@@ -84,27 +84,25 @@ public final class CheckedTopics {
     boolean isSmall = RecordIterators.plainBytesOf(request.batch()) <= SMALL_BYTES;
     return schemas
         .find(topic, records, isSmall, call)
-        .thenCompose(
-            bad -> {
-              if (bad.isEmpty()) {
-                return PASSED;
-              }
-              if (!claim.isNamed() || claim.check(count).isRefused()) {
-                return refuse(topic, bad);
-              }
-              return producers
-                  .positions(topic, claim.producerId(), BatchParts.partitionsOf(parts), call)
-                  .thenApply(positions -> resent(claim, parts, positions))
-                  .thenCompose(
-                      resent -> {
-                        if (resent.isEmpty()) {
-                          return refuse(topic, bad);
-                        }
-                        return resent.cardinality() == count
-                            ? PASSED
-                            : checkRest(topic, without(records, resent), call);
-                      });
-            });
+        .thenCompose(bad -> {
+          if (bad.isEmpty()) {
+            return PASSED;
+          }
+          if (!claim.isNamed() || claim.check(count).isRefused()) {
+            return refuse(topic, bad);
+          }
+          return producers
+              .positions(topic, claim.producerId(), BatchParts.partitionsOf(parts), call)
+              .thenApply(positions -> resent(claim, parts, positions))
+              .thenCompose(resent -> {
+                if (resent.isEmpty()) {
+                  return refuse(topic, bad);
+                }
+                return resent.cardinality() == count
+                    ? PASSED
+                    : checkRest(topic, without(records, resent), call);
+              });
+        });
   }
 
   /** The records of the parts whose sequences are used up. */
@@ -136,20 +134,19 @@ public final class CheckedTopics {
       TopicImage topic, Iterable<Record> rest, CallContext call) {
     return schemas
         .find(topic, rest, false, call)
-        .thenCompose(
-            bad ->
-                bad.isEmpty()
-                    ? PASSED
-                    : reported(
-                        topic,
-                        new BrokerError(
-                                ErrorReason.ERROR_REASON_SCHEMA_MISMATCH,
-                                "The batch was applied in part; the rest failed. "
-                                    + bad.get(0).error().message(),
-                                errorOf(topic, bad).metadata(),
-                                0,
-                                null)
-                            .with("outcome", "UNKNOWN")));
+        .thenCompose(bad ->
+            bad.isEmpty()
+                ? PASSED
+                : reported(
+                    topic,
+                    new BrokerError(
+                            ErrorReason.ERROR_REASON_SCHEMA_MISMATCH,
+                            "The batch was applied in part; the rest failed. "
+                                + bad.get(0).error().message(),
+                            errorOf(topic, bad).metadata(),
+                            0,
+                            null)
+                        .with("outcome", "UNKNOWN")));
   }
 
   /** Checks a valid batch of a Kafka producer. */
@@ -157,13 +154,12 @@ public final class CheckedTopics {
       TopicImage topic, int partition, KafkaBatch batch, int inflatedBytes, CallContext call) {
     return schemas
         .find(topic, () -> RecordIterators.of(batch), inflatedBytes <= SMALL_BYTES, call)
-        .thenCompose(
-            bad ->
-                bad.isEmpty()
-                    ? PASSED
-                    : isResent(topic, partition, batch, call)
-                        .thenCompose(
-                            isResent -> isResent ? PASSED : reported(topic, kafkaErrorOf(bad))));
+        .thenCompose(bad ->
+            bad.isEmpty()
+                ? PASSED
+                : isResent(topic, partition, batch, call)
+                    .thenCompose(
+                        isResent -> isResent ? PASSED : reported(topic, kafkaErrorOf(bad))));
   }
 
   private CompletableFuture<Boolean> isResent(
@@ -172,10 +168,9 @@ public final class CheckedTopics {
         ? CompletableFuture.completedFuture(false)
         : producers
             .positions(topic, KafkaProducers.nameOf(batch.producerId()), List.of(partition), call)
-            .thenApply(
-                all ->
-                    KafkaProducers.hasUsedSequences(
-                        batch, all.get(0).getProducerEpoch(), all.get(0).getLastSequence()));
+            .thenApply(all ->
+                KafkaProducers.hasUsedSequences(
+                    batch, all.get(0).getProducerEpoch(), all.get(0).getLastSequence()));
   }
 
   private CompletableFuture<Ok> refuse(TopicImage topic, List<BadRecord> bad) {
@@ -195,11 +190,8 @@ public final class CheckedTopics {
   private static BrokerError kafkaErrorOf(List<BadRecord> bad) {
     String texts =
         IntStream.range(0, bad.size())
-            .mapToObj(
-                i ->
-                    i < EXPLAINED_MAX
-                        ? bad.get(i).error().message()
-                        : "It does not match its schema")
+            .mapToObj(i ->
+                i < EXPLAINED_MAX ? bad.get(i).error().message() : "It does not match its schema")
             .collect(joining("\n"));
     return new BrokerError(
         ErrorReason.ERROR_REASON_SCHEMA_MISMATCH,

@@ -61,11 +61,10 @@ public final class DeleteProducersHandler {
         ok ->
             topics
                 .find(request.getTopic(), call)
-                .thenCompose(
-                    topic ->
-                        new Round(topic, asked, true, call)
-                            .run()
-                            .thenCompose(checked -> deleteChecked(topic, asked, checked, call))));
+                .thenCompose(topic ->
+                    new Round(topic, asked, true, call)
+                        .run()
+                        .thenCompose(checked -> deleteChecked(topic, asked, checked, call))));
   }
 
   private Decision<Ok> check(List<ProducerToDelete> producers) {
@@ -100,20 +99,19 @@ public final class DeleteProducersHandler {
     }
     return new Round(topic, idle, false, call)
         .run()
-        .thenApply(
-            results -> {
-              for (int item = 0; item < idle.size(); item++) {
-                String id = idle.get(item).getProducerId();
-                if (!results.kept.get(item)) {
-                  response.addDeletedIds(id);
-                } else if (results.deleted.get(item)) {
-                  response.addPartlyDeletedIds(id);
-                } else {
-                  response.addKeptIds(id);
-                }
-              }
-              return response.build();
-            });
+        .thenApply(results -> {
+          for (int item = 0; item < idle.size(); item++) {
+            String id = idle.get(item).getProducerId();
+            if (!results.kept.get(item)) {
+              response.addDeletedIds(id);
+            } else if (results.deleted.get(item)) {
+              response.addPartlyDeletedIds(id);
+            } else {
+              response.addKeptIds(id);
+            }
+          }
+          return response.build();
+        });
   }
 
   /** Handles another broker's call for partitions that this broker leads. */
@@ -171,15 +169,14 @@ public final class DeleteProducersHandler {
                   leaders.broker(), Hop.PROXY, call.context(), leaders.budget(call.deadline())),
               topic.partitions().size(),
               this)
-          .thenApply(
-              answers -> {
-                Results all = new Results(new BitSet(), new BitSet());
-                for (Decision<PartitionDeletion> answer : answers) {
-                  all.deleted.or(BitSet.valueOf(answer.value().getDeleted().toByteArray()));
-                  all.kept.or(BitSet.valueOf(answer.value().getKept().toByteArray()));
-                }
-                return all;
-              });
+          .thenApply(answers -> {
+            Results all = new Results(new BitSet(), new BitSet());
+            for (Decision<PartitionDeletion> answer : answers) {
+              all.deleted.or(BitSet.valueOf(answer.value().getDeleted().toByteArray()));
+              all.kept.or(BitSet.valueOf(answer.value().getKept().toByteArray()));
+            }
+            return all;
+          });
     }
 
     @Override
@@ -210,11 +207,10 @@ public final class DeleteProducersHandler {
     private List<Decision<PartitionDeletion>> decisionsOf(
         List<Integer> partitions, List<PartitionDeletion> results) {
       return IntStream.range(0, Math.min(partitions.size(), results.size()))
-          .<Decision<PartitionDeletion>>mapToObj(
-              i ->
-                  results.get(i).getDone()
-                      ? Decision.accept(results.get(i))
-                      : Decision.refuse(noAnswer(partitions.get(i))))
+          .<Decision<PartitionDeletion>>mapToObj(i ->
+              results.get(i).getDone()
+                  ? Decision.accept(results.get(i))
+                  : Decision.refuse(noAnswer(partitions.get(i))))
           .toList();
     }
 

@@ -91,13 +91,12 @@ public final class GrownTopics {
   /** The producer's cuts. All brokers get the same ones. */
   CompletableFuture<SequenceCuts> cutsOf(TopicImage topic, ProducerClaim claim, CallContext call) {
     return pastOf(topic, claim, call)
-        .thenApply(
-            past -> {
-              if (past.maybeEvicted()) {
-                throw new BrokerException(ProducerErrors.evicted(claim, topic.name()));
-              }
-              return past.cuts();
-            });
+        .thenApply(past -> {
+          if (past.maybeEvicted()) {
+            throw new BrokerException(ProducerErrors.evicted(claim, topic.name()));
+          }
+          return past.cuts();
+        });
   }
 
   private CompletableFuture<Past> pastOf(TopicImage topic, ProducerClaim claim, CallContext call) {
@@ -112,22 +111,20 @@ public final class GrownTopics {
             claim.producerId(),
             IntStream.range(0, olderPartitions(topic)).boxed().toList(),
             call)
-        .thenCompose(
-            reports ->
-                inheritEpoch(topic, claim.producerId(), reports, call)
-                    .thenApply(done -> cache(producers, instance, merge(topic, reports))));
+        .thenCompose(reports ->
+            inheritEpoch(topic, claim.producerId(), reports, call)
+                .thenApply(done -> cache(producers, instance, merge(topic, reports))));
   }
 
   private static Past merge(TopicImage topic, List<SealedPartition> reports) {
     List<Long> last =
         IntStream.range(0, topic.growthCount())
-            .mapToObj(
-                growth ->
-                    reports.stream()
-                        .limit(topic.partitionsAt(growth))
-                        .mapToLong(report -> report.getLastSequences(growth))
-                        .max()
-                        .orElse(0))
+            .mapToObj(growth ->
+                reports.stream()
+                    .limit(topic.partitionsAt(growth))
+                    .mapToLong(report -> report.getLastSequences(growth))
+                    .max()
+                    .orElse(0))
             .toList();
     return new Past(
         new SequenceCuts(last), reports.stream().anyMatch(SealedPartition::getMaybeEvicted));
@@ -180,20 +177,19 @@ public final class GrownTopics {
       int hash = hashes[ids.position(id)];
       int before = hash % count;
       if (before != hash % topic.partitions().size() && !cleared.contains(before)) {
-        moved.computeIfAbsent(before, unused -> new ArrayList<>()).add(id);
+        moved.computeIfAbsent(before, _ -> new ArrayList<>()).add(id);
       }
     }
     return ask(topic, moved, search, call)
-        .thenAccept(
-            reports -> {
-              Iterator<SealedPartition> next = reports.iterator();
-              for (int partition : moved.keySet()) {
-                SealedPartition report = next.next();
-                if (!report.getHoldsOlderIds()) {
-                  cleared.add(partition);
-                }
-              }
-            });
+        .thenAccept(reports -> {
+          Iterator<SealedPartition> next = reports.iterator();
+          for (int partition : moved.keySet()) {
+            SealedPartition report = next.next();
+            if (!report.getHoldsOlderIds()) {
+              cleared.add(partition);
+            }
+          }
+        });
   }
 
   /**
@@ -210,18 +206,17 @@ public final class GrownTopics {
       }
     }
     return findOriginals(topic, search, call)
-        .thenCompose(
-            done -> {
-              Map<Integer, List<Integer>> late = new TreeMap<>();
-              for (int id = 0; id < search.ids().size(); id++) {
-                int record = search.ids().position(id);
-                int present = search.hashes()[record] % topic.partitions().size();
-                if (search.offsets()[record] < 0 && present != targets[record]) {
-                  late.computeIfAbsent(present, unused -> new ArrayList<>()).add(id);
-                }
-              }
-              return ask(topic, late, search, call);
-            });
+        .thenCompose(done -> {
+          Map<Integer, List<Integer>> late = new TreeMap<>();
+          for (int id = 0; id < search.ids().size(); id++) {
+            int record = search.ids().position(id);
+            int present = search.hashes()[record] % topic.partitions().size();
+            if (search.offsets()[record] < 0 && present != targets[record]) {
+              late.computeIfAbsent(present, _ -> new ArrayList<>()).add(id);
+            }
+          }
+          return ask(topic, late, search, call);
+        });
   }
 
   /**
@@ -234,29 +229,26 @@ public final class GrownTopics {
       CallContext call) {
     RecordIds ids = search.ids();
     List<PartitionToSeal> asked = new ArrayList<>();
-    idsByPartition.forEach(
-        (partition, its) -> {
-          PartitionToSeal.Builder one = PartitionToSeal.newBuilder().setPartition(partition);
-          its.forEach(id -> one.addDigests(ids.high(id)).addDigests(ids.low(id)));
-          asked.add(one.build());
-        });
+    idsByPartition.forEach((partition, its) -> {
+      PartitionToSeal.Builder one = PartitionToSeal.newBuilder().setPartition(partition);
+      its.forEach(id -> one.addDigests(ids.high(id)).addDigests(ids.low(id)));
+      asked.add(one.build());
+    });
     return seals
         .seal(topic, "", asked, call)
-        .thenApply(
-            reports -> {
-              Iterator<SealedPartition> next = reports.iterator();
-              idsByPartition.forEach(
-                  (partition, its) -> {
-                    SealedPartition report = next.next();
-                    for (int i = 0; i < report.getKnownIdsCount(); i++) {
-                      int record = ids.position(its.get(report.getKnownIds(i)));
-                      search.hashes()[record] = partition;
-                      search.offsets()[record] =
-                          i < report.getKnownOffsetsCount() ? report.getKnownOffsets(i) : -1;
-                    }
-                  });
-              return reports;
-            });
+        .thenApply(reports -> {
+          Iterator<SealedPartition> next = reports.iterator();
+          idsByPartition.forEach((partition, its) -> {
+            SealedPartition report = next.next();
+            for (int i = 0; i < report.getKnownIdsCount(); i++) {
+              int record = ids.position(its.get(report.getKnownIds(i)));
+              search.hashes()[record] = partition;
+              search.offsets()[record] =
+                  i < report.getKnownOffsetsCount() ? report.getKnownOffsets(i) : -1;
+            }
+          });
+          return reports;
+        });
   }
 
   private static int olderPartitions(TopicImage topic) {
@@ -268,6 +260,6 @@ public final class GrownTopics {
     if (cache.size() >= CACHED_MAX) {
       cache.clear();
     }
-    return cache.computeIfAbsent(key, unused -> value);
+    return cache.computeIfAbsent(key, _ -> value);
   }
 }

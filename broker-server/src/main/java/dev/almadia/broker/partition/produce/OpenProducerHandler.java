@@ -128,9 +128,8 @@ public final class OpenProducerHandler {
         checkPartitions(topic, partitions),
         ok ->
             inGrowthCount(topic, partitions, firstTry(request), call)
-                .thenCompose(
-                    first ->
-                        new EpochAttempts(topic, partitions, first, call, maySkip(request)).run()));
+                .thenCompose(first ->
+                    new EpochAttempts(topic, partitions, first, call, maySkip(request)).run()));
   }
 
   private static boolean maySkip(OpenProducerRequest request) {
@@ -148,21 +147,20 @@ public final class OpenProducerHandler {
     }
     return seals
         .askProducer(topic, first.producerId(), partitions, call)
-        .thenApply(
-            reports -> {
-              SealedPartition last =
-                  Collections.max(reports, Comparator.comparingLong(SealedPartition::getEpoch));
-              long base =
-                  EpochGrowthCounts.base(
-                      topic.growthCount(),
-                      last.getEpoch() == 0
-                          ? topic.growthCount()
-                          : EpochGrowthCounts.first(last.getEpoch()));
-              // A retry keeps the epoch that its opening got before the growth.
-              long epoch =
-                  last.getSession() == first.session() ? last.getEpoch() : base + first.epoch();
-              return new ProducerEpochEntry(first.producerId(), epoch, first.session());
-            });
+        .thenApply(reports -> {
+          SealedPartition last =
+              Collections.max(reports, Comparator.comparingLong(SealedPartition::getEpoch));
+          long base =
+              EpochGrowthCounts.base(
+                  topic.growthCount(),
+                  last.getEpoch() == 0
+                      ? topic.growthCount()
+                      : EpochGrowthCounts.first(last.getEpoch()));
+          // A retry keeps the epoch that its opening got before the growth.
+          long epoch =
+              last.getSession() == first.session() ? last.getEpoch() : base + first.epoch();
+          return new ProducerEpochEntry(first.producerId(), epoch, first.session());
+        });
   }
 
   /** Repeats an opening in the partitions that were added after it. */
@@ -208,12 +206,11 @@ public final class OpenProducerHandler {
             .setProducerId(request.getProducerId())
             .build();
     return findAndOpen(opening, call)
-        .thenApply(
-            opened ->
-                FenceProducerResponse.newBuilder()
-                    .setProducerEpoch(opened.getProducerEpoch())
-                    .addAllPositions(opened.getPositionsList())
-                    .build());
+        .thenApply(opened ->
+            FenceProducerResponse.newBuilder()
+                .setProducerEpoch(opened.getProducerEpoch())
+                .addAllPositions(opened.getPositionsList())
+                .build());
   }
 
   private static Decision<Ok> checkPartitions(TopicImage topic, List<Integer> partitions) {
@@ -384,7 +381,7 @@ public final class OpenProducerHandler {
         return Async.refused(conflict);
       }
       opening = new ProducerEpochEntry(opening.producerId(), othersEpoch + 1, opening.session());
-      return Async.pause(broker, pauseMs).thenCompose(unused -> run());
+      return Async.pause(broker, pauseMs).thenCompose(_ -> run());
     }
   }
 
@@ -415,14 +412,12 @@ public final class OpenProducerHandler {
     public CompletableFuture<List<Decision<PartitionOpening>>> runLocally(List<Integer> items) {
       return Async.all(
           items.stream()
-              .map(
-                  item ->
-                      openIn(topic, partitions.get(item), opening)
-                          .handle(
-                              (opened, thrown) ->
-                                  opened == null
-                                      ? Decision.<PartitionOpening>refuse(Async.errorOf(thrown))
-                                      : decisionOf(item, opened)))
+              .map(item ->
+                  openIn(topic, partitions.get(item), opening)
+                      .handle((opened, thrown) ->
+                          opened == null
+                              ? Decision.<PartitionOpening>refuse(Async.errorOf(thrown))
+                              : decisionOf(item, opened)))
               .toList());
     }
 
@@ -439,11 +434,10 @@ public final class OpenProducerHandler {
                   .build(),
               Forwarder.Effect.WRITE,
               call.deadline())
-          .thenApply(
-              answer ->
-                  IntStream.range(0, Math.min(items.size(), answer.getResultsCount()))
-                      .mapToObj(i -> decisionOf(items.get(i), answer.getResults(i)))
-                      .toList());
+          .thenApply(answer ->
+              IntStream.range(0, Math.min(items.size(), answer.getResultsCount()))
+                  .mapToObj(i -> decisionOf(items.get(i), answer.getResults(i)))
+                  .toList());
     }
 
     /** An empty answer means that the leadership was lost or the outcome is unknown. */

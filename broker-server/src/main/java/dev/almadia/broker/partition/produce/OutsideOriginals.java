@@ -70,7 +70,7 @@ final class OutsideOriginals {
               : result.getRecordOffsets(i);
       Place place = places.getOrDefault(record, new Place(result.getPartition(), offset));
       PartitionResult.Builder one =
-          byPartition.computeIfAbsent(place.partition(), unused -> begin(result, place));
+          byPartition.computeIfAbsent(place.partition(), _ -> begin(result, place));
       one.setRecordCount(one.getRecordCount() + 1)
           .addRecordIndexes(record)
           .addRecordOffsets(place.offset());

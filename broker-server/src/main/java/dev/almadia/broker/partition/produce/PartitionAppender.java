@@ -186,11 +186,10 @@ public final class PartitionAppender {
     private CompletableFuture<AppendResult> confirm(long appliedIndex) {
       return confirmations
           .confirm(Objects.requireNonNull(part.conditions().kafka()), raftGroupId(), appliedIndex)
-          .thenCompose(
-              confirmed -> {
-                part = part.with(AppendConditions.ofKafka(part.conditions().producer(), confirmed));
-                return atLeader();
-              });
+          .thenCompose(confirmed -> {
+            part = part.with(AppendConditions.ofKafka(part.conditions().producer(), confirmed));
+            return atLeader();
+          });
     }
 
     /**
@@ -218,11 +217,10 @@ public final class PartitionAppender {
           .readPool()
           .of(part.call().caller())
           .supply(() -> part.with(change.apply(part.batch())), budget)
-          .thenCompose(
-              next -> {
-                part = next;
-                return start();
-              });
+          .thenCompose(next -> {
+            part = next;
+            return start();
+          });
     }
 
     /** Adds the duplicates that were removed earlier to the result. */

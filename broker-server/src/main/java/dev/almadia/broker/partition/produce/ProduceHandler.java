@@ -91,13 +91,12 @@ public final class ProduceHandler {
       OpaqueProduceRequest request, long revision, boolean checksSchemas, CallContext call) {
     return topics
         .find(request.getTopic(), request.getPartition(), call)
-        .thenCompose(
-            topic ->
-                produce(
-                    request.hasPartition() ? topic : topic.grownUntil(revision),
-                    request,
-                    checksSchemas,
-                    call));
+        .thenCompose(topic ->
+            produce(
+                request.hasPartition() ? topic : topic.grownUntil(revision),
+                request,
+                checksSchemas,
+                call));
   }
 
   private <R> CompletableFuture<R> holding(
@@ -110,17 +109,12 @@ public final class ProduceHandler {
     long takenNanos = broker.nanoTime();
     return work.get()
         .whenComplete(
-            Cleanup.of(
-                (answer, thrown) -> {
-                  budget.giveBack(ByteBudget.accountKey(call), bytes);
-                  if (thrown == null && call.hop() != Hop.FORWARDED) {
-                    broker
-                        .measurements()
-                        .latencies()
-                        .produce()
-                        .record(broker.nanoTime() - takenNanos);
-                  }
-                }));
+            Cleanup.of((answer, thrown) -> {
+              budget.giveBack(ByteBudget.accountKey(call), bytes);
+              if (thrown == null && call.hop() != Hop.FORWARDED) {
+                broker.measurements().latencies().produce().record(broker.nanoTime() - takenNanos);
+              }
+            }));
   }
 
   private CompletableFuture<ProduceResponse> produce(
@@ -302,14 +296,11 @@ public final class ProduceHandler {
               : new AppendConditions(null, expected);
       return Decision.accept(part -> conditions);
     }
-    return Decision.accept(
-        part ->
-            new AppendConditions(
-                part.marked(
-                    request.hasPartition()
-                        ? claim.named(count)
-                        : claim.routed(part.recordIndexes())),
-                expected));
+    return Decision.accept(part ->
+        new AppendConditions(
+            part.marked(
+                request.hasPartition() ? claim.named(count) : claim.routed(part.recordIndexes())),
+            expected));
   }
 
   /** Waits for all parts. Any thread. */

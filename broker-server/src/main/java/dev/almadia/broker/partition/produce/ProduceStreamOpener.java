@@ -63,11 +63,10 @@ public final class ProduceStreamOpener {
         ok ->
             topics
                 .find(request.getTopic(), request.getPartitionsList(), call)
-                .thenCompose(
-                    topic ->
-                        isAttached
-                            ? CompletableFuture.completedFuture(attached(topic, request, call))
-                            : raise(topic, request, call)));
+                .thenCompose(topic ->
+                    isAttached
+                        ? CompletableFuture.completedFuture(attached(topic, request, call))
+                        : raise(topic, request, call)));
   }
 
   /** Opens the stream's producer in those of these partitions that its opening has skipped. */
@@ -87,11 +86,10 @@ public final class ProduceStreamOpener {
     // The opening's session is not known here. Only its own retries compare it, and they are over.
     return openings
         .inherit(topic, new ProducerEpochEntry(numbering.producerId(), epoch, epoch), due, call)
-        .thenApply(
-            opened -> {
-              due.forEach(stream.skipped()::remove);
-              return Ok.OK;
-            });
+        .thenApply(opened -> {
+          due.forEach(stream.skipped()::remove);
+          return Ok.OK;
+        });
   }
 
   private static Decision<Ok> check(OpaqueProduceStreamOpen request) {
@@ -174,25 +172,24 @@ public final class ProduceStreamOpener {
             .build();
     return openings
         .open(topic, opening, call)
-        .thenApply(
-            opened -> {
-              long last = 0;
-              for (ProducerPosition position : opened.getPositionsList()) {
-                last = Math.max(last, position.getLastSequence());
-              }
-              long epoch = opened.getProducerEpoch();
-              return new Opened(
-                  topic,
-                  StreamNumbering.opened(
-                      owner(topic, request, epoch), request.getPartitionsList(), last),
-                  answer(topic)
-                      .setProducerEpoch(epoch)
-                      .addAllPositions(opened.getPositionsList())
-                      .build(),
-                  opened.getPositionsList().stream()
-                      .filter(ProducerPosition::getSkipped)
-                      .map(ProducerPosition::getPartition)
-                      .collect(Collectors.toCollection(HashSet::new)));
-            });
+        .thenApply(opened -> {
+          long last = 0;
+          for (ProducerPosition position : opened.getPositionsList()) {
+            last = Math.max(last, position.getLastSequence());
+          }
+          long epoch = opened.getProducerEpoch();
+          return new Opened(
+              topic,
+              StreamNumbering.opened(
+                  owner(topic, request, epoch), request.getPartitionsList(), last),
+              answer(topic)
+                  .setProducerEpoch(epoch)
+                  .addAllPositions(opened.getPositionsList())
+                  .build(),
+              opened.getPositionsList().stream()
+                  .filter(ProducerPosition::getSkipped)
+                  .map(ProducerPosition::getPartition)
+                  .collect(Collectors.toCollection(HashSet::new)));
+        });
   }
 }

@@ -143,20 +143,17 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
    * Announces new partitions, and that the broker drains or stops. Called a few times per second.
    */
   public void tick() {
-    sync.execute(
-        () -> {
-          GoingAway message = opened == null || ended ? null : goAway.turn();
-          if (message != null) {
-            send(ProduceStreamResponse.newBuilder().setGoingAway(message).build());
-          }
-          if (opened != null
-              && !ended
-              && newestTopic(opened).growthCount() > announcedGrowthCount) {
-            announce(opened, ProduceStreamResponse.newBuilder().setWindow(window.current()));
-          }
-          sendAcks();
-          acks.flush();
-        });
+    sync.execute(() -> {
+      GoingAway message = opened == null || ended ? null : goAway.turn();
+      if (message != null) {
+        send(ProduceStreamResponse.newBuilder().setGoingAway(message).build());
+      }
+      if (opened != null && !ended && newestTopic(opened).growthCount() > announcedGrowthCount) {
+        announce(opened, ProduceStreamResponse.newBuilder().setWindow(window.current()));
+      }
+      sendAcks();
+      acks.flush();
+    });
   }
 
   /** Requests the first message. Must be called in the gRPC handler. */
@@ -203,11 +200,10 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
 
   @Override
   public void onCompleted() {
-    sync.execute(
-        () -> {
-          halfClosed = true;
-          sendAcks();
-        });
+    sync.execute(() -> {
+      halfClosed = true;
+      sendAcks();
+    });
   }
 
   private void open(OpaqueProduceStreamOpen request) {
@@ -263,11 +259,10 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
     // A seal may still refuse a pending batch. Its resend would go to other partitions, and count
     // as a duplicate there if this batch had overtaken it.
     routedGrowthCount = present.growthCount();
-    sync.execute(
-        () -> {
-          afterDrain = route;
-          sendAcks();
-        });
+    sync.execute(() -> {
+      afterDrain = route;
+      sendAcks();
+    });
   }
 
   private void take(

@@ -84,15 +84,13 @@ public final class ProducerQueries {
   CompletableFuture<List<ProducerPosition>> positions(
       TopicImage topic, String producerId, List<Integer> partitions, CallContext call) {
     return ask(topic, partitions, new ProducerStateQuery.Question(producerId, "", 1), call)
-        .thenApply(
-            all ->
-                all.stream()
-                    .map(
-                        one ->
-                            one.getProducersCount() == 0
-                                ? ProducerPosition.getDefaultInstance()
-                                : one.getProducers(0).getPosition())
-                    .toList());
+        .thenApply(all ->
+            all.stream()
+                .map(one ->
+                    one.getProducersCount() == 0
+                        ? ProducerPosition.getDefaultInstance()
+                        : one.getProducers(0).getPosition())
+                .toList());
   }
 
   /** Lists one page of producers. A short page need not be the last. */
@@ -103,13 +101,12 @@ public final class ProducerQueries {
         ? Async.refused(Errors.invalid("page_size", String.valueOf(asked), "must not be negative"))
         : topics
             .find(request.getTopic(), call)
-            .thenCompose(
-                topic -> {
-                  int limit = limit(asked, topic.partitions().size());
-                  ProducerStateQuery.Question question =
-                      new ProducerStateQuery.Question("", request.getPageToken(), limit);
-                  return ask(topic, question, call).thenApply(all -> page(all, limit));
-                });
+            .thenCompose(topic -> {
+              int limit = limit(asked, topic.partitions().size());
+              ProducerStateQuery.Question question =
+                  new ProducerStateQuery.Question("", request.getPageToken(), limit);
+              return ask(topic, question, call).thenApply(all -> page(all, limit));
+            });
   }
 
   private static int limit(int asked, int partitions) {
@@ -220,10 +217,9 @@ public final class ProducerQueries {
     public CompletableFuture<List<Decision<KnownProducers>>> runLocally(List<Integer> items) {
       return Async.all(
           items.stream()
-              .map(
-                  item ->
-                      readIn(topic.name(), numbers.get(item), question)
-                          .thenApply(read -> decisionOf(item, read)))
+              .map(item ->
+                  readIn(topic.name(), numbers.get(item), question)
+                      .thenApply(read -> decisionOf(item, read)))
               .toList());
     }
 
@@ -244,11 +240,10 @@ public final class ProducerQueries {
                   .build(),
               Forwarder.Effect.READ,
               call.deadline())
-          .thenApply(
-              answer ->
-                  IntStream.range(0, Math.min(items.size(), answer.getResultsCount()))
-                      .mapToObj(i -> decisionOf(items.get(i), answer.getResults(i)))
-                      .toList());
+          .thenApply(answer ->
+              IntStream.range(0, Math.min(items.size(), answer.getResultsCount()))
+                  .mapToObj(i -> decisionOf(items.get(i), answer.getResults(i)))
+                  .toList());
     }
 
     private Decision<KnownProducers> decisionOf(int item, KnownProducers read) {

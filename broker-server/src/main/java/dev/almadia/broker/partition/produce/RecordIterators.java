@@ -34,7 +34,7 @@ public final class RecordIterators {
                 && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
               return in.readMessage(Record.parser(), ExtensionRegistryLite.getEmptyRegistry());
             }
-            boolean unused = in.skipField(tag);
+            boolean _ = in.skipField(tag);
           }
           return endOfData();
         } catch (IOException e) {

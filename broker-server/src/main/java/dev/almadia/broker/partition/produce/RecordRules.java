@@ -41,10 +41,8 @@ public final class RecordRules {
   private static GetRecordRulesResponse of(MetadataImage image, TopicImage topic) {
     List<String> scheduled =
         image.queueGroups().values().stream()
-            .filter(
-                group ->
-                    group.getConfig().getScheduled()
-                        && QueueImage.queueOf(group, topic.name()) != null)
+            .filter(group ->
+                group.getConfig().getScheduled() && QueueImage.queueOf(group, topic.name()) != null)
             .map(StoredQueueGroup::getGroup)
             .toList();
     long windowMs = topic.config().getDedupWindowMs();

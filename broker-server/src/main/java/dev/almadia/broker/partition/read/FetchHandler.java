@@ -55,11 +55,10 @@ public final class FetchHandler {
         call,
         wait ->
             Async.watched(read(request, wait))
-                .exceptionallyCompose(
-                    thrown ->
-                        wait.context().isCancelled() && !call.context().isCancelled()
-                            ? read(request.toBuilder().clearMaxWaitMs().build(), call)
-                            : CompletableFuture.failedFuture(thrown)));
+                .exceptionallyCompose(thrown ->
+                    wait.context().isCancelled() && !call.context().isCancelled()
+                        ? read(request.toBuilder().clearMaxWaitMs().build(), call)
+                        : CompletableFuture.failedFuture(thrown)));
   }
 
   /** Runs a long poll in a context of its own, which the broker's shutdown cancels. */
@@ -69,11 +68,10 @@ public final class FetchHandler {
     long number = lastWait.incrementAndGet();
     waits.put(number, wait);
     return poll.apply(call.in(wait))
-        .whenComplete(
-            (answer, thrown) -> {
-              waits.remove(number);
-              wait.cancel(null);
-            });
+        .whenComplete((answer, thrown) -> {
+          waits.remove(number);
+          wait.cancel(null);
+        });
   }
 
   /** Called a few times a second. */

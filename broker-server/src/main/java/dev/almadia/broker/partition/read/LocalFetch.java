@@ -76,11 +76,10 @@ final class LocalFetch {
     } else if (partition.stableEnd(view) < spec.getMinOffset()) {
       awaitMinOffset();
     } else if (Positions.needsStore(read.position()) && offset < 0) {
-      onReadPool(
-          () -> {
-            offset = Positions.resolve(read.position(), view, partition);
-            readOrWait(view);
-          });
+      onReadPool(() -> {
+        offset = Positions.resolve(read.position(), view, partition);
+        readOrWait(view);
+      });
     } else {
       if (offset < 0) {
         offset = Positions.resolve(read.position(), view, partition);

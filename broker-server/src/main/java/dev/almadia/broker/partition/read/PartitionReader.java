@@ -140,23 +140,21 @@ public final class PartitionReader {
       return reads
           .topics()
           .find(spec.getTopic(), spec.getPartition(), call)
-          .thenCompose(
-              topic -> {
-                knownTopic = topic;
-                return read(limits, call);
-              });
+          .thenCompose(topic -> {
+            knownTopic = topic;
+            return read(limits, call);
+          });
     }
     if (spec.getPartition() >= knownTopic.partitions().size()) {
       knownTopic = broker.image().newest(knownTopic);
     }
     Read read = new Read(knownTopic, limits, call);
     return read.start()
-        .thenApply(
-            response -> {
-              checkFits(response, call.clientBytesMax());
-              seek(response.getNextOffset());
-              return new Fetched(response, read.buffers);
-            });
+        .thenApply(response -> {
+          checkFits(response, call.clientBytesMax());
+          seek(response.getNextOffset());
+          return new Fetched(response, read.buffers);
+        });
   }
 
   /**
@@ -235,11 +233,10 @@ public final class PartitionReader {
           needsLeader || localFollower() == null
               ? readLocal(raftGroupId, waitUntil, GroupView::leads)
               : Async.watched(readFollower(raftGroupId))
-                  .exceptionallyCompose(
-                      thrown -> {
-                        needsLeader = true;
-                        return start();
-                      });
+                  .exceptionallyCompose(thrown -> {
+                    needsLeader = true;
+                    return start();
+                  });
       return read.thenApply(
           response -> response.toBuilder().setHint(leaders.router().hint(raftGroupId)).build());
     }
@@ -257,22 +254,20 @@ public final class PartitionReader {
       return reads
           .leaderEnds()
           .endOf(partition, stalenessNanosMax())
-          .thenCompose(
-              end -> {
-                long neededOffset = Math.max(end.endOffset(), spec.getMinOffset());
-                // Not rounded: a wait that ended while this end offset is still cached would
-                // begin again with it at once, until the stack is full.
-                long freshNanos = stalenessNanosMax() - ageNanos(end);
-                Deadline until =
-                    waitUntil.minimum(
-                        Deadline.after(freshNanos, TimeUnit.NANOSECONDS, broker.ticker()));
-                return readLocal(
-                        raftGroupId,
-                        until,
-                        view ->
-                            reads.partitions().get(raftGroupId).appliedEnd(view) >= neededOffset)
-                    .thenCompose(response -> onFollowerRead(raftGroupId, ageNanos(end), response));
-              });
+          .thenCompose(end -> {
+            long neededOffset = Math.max(end.endOffset(), spec.getMinOffset());
+            // Not rounded: a wait that ended while this end offset is still cached would
+            // begin again with it at once, until the stack is full.
+            long freshNanos = stalenessNanosMax() - ageNanos(end);
+            Deadline until =
+                waitUntil.minimum(
+                    Deadline.after(freshNanos, TimeUnit.NANOSECONDS, broker.ticker()));
+            return readLocal(
+                    raftGroupId,
+                    until,
+                    view -> reads.partitions().get(raftGroupId).appliedEnd(view) >= neededOffset)
+                .thenCompose(response -> onFollowerRead(raftGroupId, ageNanos(end), response));
+          });
     }
 
     private CompletableFuture<OpaqueFetchResponse> onFollowerRead(
@@ -357,11 +352,10 @@ public final class PartitionReader {
               forwardedRequest(waitMs),
               Forwarder.Effect.READ,
               broker.deadlineAfter(waitMs + FORWARD_MARGIN_MS))
-          .thenApply(
-              response -> {
-                hold(forwarded);
-                return response;
-              });
+          .thenApply(response -> {
+            hold(forwarded);
+            return response;
+          });
     }
 
     /**

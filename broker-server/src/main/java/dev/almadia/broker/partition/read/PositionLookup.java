@@ -88,11 +88,10 @@ public final class PositionLookup {
 
   private static List<Decision<FoundPlace>> decisionsOf(List<FoundPlace> results) {
     return results.stream()
-        .map(
-            result ->
-                result.hasFailure()
-                    ? Decision.<FoundPlace>refuse(Statuses.errorOf(result.getFailure()))
-                    : Decision.accept(result))
+        .map(result ->
+            result.hasFailure()
+                ? Decision.<FoundPlace>refuse(Statuses.errorOf(result.getFailure()))
+                : Decision.accept(result))
         .toList();
   }
 
@@ -115,11 +114,10 @@ public final class PositionLookup {
   public CompletableFuture<FindPlacesResponse> findHere(FindPlacesRequest request) {
     return lookup
         .findLocally(request.getPlacesList(), WantedPlace::getGroupId, this::resolve)
-        .thenApply(
-            found ->
-                FindPlacesResponse.newBuilder()
-                    .addAllPlaces(found.stream().map(PositionLookup::messageOf).toList())
-                    .build());
+        .thenApply(found ->
+            FindPlacesResponse.newBuilder()
+                .addAllPlaces(found.stream().map(PositionLookup::messageOf).toList())
+                .build());
   }
 
   private CompletableFuture<FoundPlace> resolve(WantedPlace query, OffsetLookup.Leader leader) {
@@ -148,15 +146,14 @@ public final class PositionLookup {
                   ? measured(found, partition.estimatedBacklog(view, visible))
                   : found;
             })
-        .thenCompose(
-            found -> {
-              long visible =
-                  Math.max(found.getOffset(), view.logStartOffset()) + found.getHiddenOffsets();
-              return query.getMeasured() && partition.segments().isOnlyUploaded(visible)
-                  ? partition.refine(
-                      leader.pool(), found, () -> measured(found, partition.backlog(view, visible)))
-                  : CompletableFuture.completedFuture(found);
-            });
+        .thenCompose(found -> {
+          long visible =
+              Math.max(found.getOffset(), view.logStartOffset()) + found.getHiddenOffsets();
+          return query.getMeasured() && partition.segments().isOnlyUploaded(visible)
+              ? partition.refine(
+                  leader.pool(), found, () -> measured(found, partition.backlog(view, visible)))
+              : CompletableFuture.completedFuture(found);
+        });
   }
 
   private FoundPlace measured(FoundPlace found, Backlog backlog) {

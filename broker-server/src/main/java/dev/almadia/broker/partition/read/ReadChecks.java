@@ -41,11 +41,10 @@ final class ReadChecks {
   /** Checks the fields that Subscribe does not share with Fetch. */
   static Decision<Ok> check(SubscribeRequest request) {
     return inRange("progress_interval_ms", request.getProgressIntervalMs(), 0, PROGRESS_MS_MAX)
-        .then(
-            ok ->
-                request.getOnDataLoss() == OnDataLoss.UNRECOGNIZED
-                    ? invalid("on_data_loss", request.getOnDataLossValue(), "must be FAIL or SKIP")
-                    : Decision.ok())
+        .then(ok ->
+            request.getOnDataLoss() == OnDataLoss.UNRECOGNIZED
+                ? invalid("on_data_loss", request.getOnDataLossValue(), "must be FAIL or SKIP")
+                : Decision.ok())
         .then(ok -> checkOffsets(request))
         .then(ok -> Positions.check("start", request.getStart()))
         .then(ok -> Positions.check("stop", request.getStop()));

@@ -90,11 +90,10 @@ public final class ResolveOffsetsHandler {
 
   private static List<Decision<ResolvedOffset>> decisionsOf(ResolveOffsetsResponse response) {
     return response.getOffsetsList().stream()
-        .map(
-            offset ->
-                offset.hasFailure()
-                    ? Decision.<ResolvedOffset>refuse(Statuses.errorOf(offset.getFailure()))
-                    : Decision.accept(offset))
+        .map(offset ->
+            offset.hasFailure()
+                ? Decision.<ResolvedOffset>refuse(Statuses.errorOf(offset.getFailure()))
+                : Decision.accept(offset))
         .toList();
   }
 
@@ -148,20 +147,19 @@ public final class ResolveOffsetsHandler {
           .compute(
               Positions.needsStore(position),
               () -> Positions.resolve(position, view, leader.partition()))
-          .thenCompose(
-              offset ->
-                  Async.ifAccepted(
-                      Positions.checkRange(topic.name(), partition, offset, view),
-                      ok ->
-                          CompletableFuture.completedFuture(
-                              ResolvedOffset.newBuilder()
-                                  .setPartition(partition)
-                                  .setOffset(offset)
-                                  .setAdded(partition >= topic.partitionsAt(0))
-                                  .setLogStartOffset(view.logStartOffset())
-                                  .setHighWatermark(leader.partition().stableEnd(view))
-                                  .setLogEndOffset(view.highWatermark())
-                                  .build())));
+          .thenCompose(offset ->
+              Async.ifAccepted(
+                  Positions.checkRange(topic.name(), partition, offset, view),
+                  ok ->
+                      CompletableFuture.completedFuture(
+                          ResolvedOffset.newBuilder()
+                              .setPartition(partition)
+                              .setOffset(offset)
+                              .setAdded(partition >= topic.partitionsAt(0))
+                              .setLogStartOffset(view.logStartOffset())
+                              .setHighWatermark(leader.partition().stableEnd(view))
+                              .setLogEndOffset(view.highWatermark())
+                              .build())));
     }
 
     /**

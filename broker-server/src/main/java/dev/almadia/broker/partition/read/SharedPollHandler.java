@@ -83,15 +83,14 @@ public final class SharedPollHandler {
       return Async.orElse(
               fetches.fetch(poll.getFetch(), call.about(poll.getTopicId())),
               PartitionReader.Fetched.NONE)
-          .thenApply(
-              fetched -> {
-                boolean mayBeRevoked = broker.access().revision() > accessRevision;
-                response.putReads(
-                    index, (mayBeRevoked ? PartitionReader.Fetched.NONE : fetched).response());
-                buffers.add(fetched.buffers());
-                bytes += fetched.heapBytes();
-                return this;
-              });
+          .thenApply(fetched -> {
+            boolean mayBeRevoked = broker.access().revision() > accessRevision;
+            response.putReads(
+                index, (mayBeRevoked ? PartitionReader.Fetched.NONE : fetched).response());
+            buffers.add(fetched.buffers());
+            bytes += fetched.heapBytes();
+            return this;
+          });
     }
   }
 }

@@ -25,11 +25,10 @@ public final class StreamExecutor {
     this.broker = broker;
     this.caller = caller;
     this.sync =
-        new SynchronizationContext(
-            (thread, thrown) -> {
-              BrokerError error = Defects.current().internalError("a consumer's stream", thrown);
-              execute(() -> fail.accept(error.with("broker_id", broker.brokerId())));
-            });
+        new SynchronizationContext((thread, thrown) -> {
+          BrokerError error = Defects.current().internalError("a consumer's stream", thrown);
+          execute(() -> fail.accept(error.with("broker_id", broker.brokerId())));
+        });
   }
 
   /** Runs a step, possibly on this thread. */

@@ -90,10 +90,9 @@ public final class SubscribeHandler {
     StreamMemory memory = new StreamMemory(reads.leaders().broker().memory(), call);
     memory.countPartitions(partitions.size()).require();
     return starts(request, partitions, call)
-        .thenCompose(
-            starts ->
-                stops(request, partitions, call)
-                    .thenApply(stops -> new SubscribeSession.Plan(call, starts, stops, memory)));
+        .thenCompose(starts ->
+            stops(request, partitions, call)
+                .thenApply(stops -> new SubscribeSession.Plan(call, starts, stops, memory)));
   }
 
   private static Decision<Ok> checkPartitions(

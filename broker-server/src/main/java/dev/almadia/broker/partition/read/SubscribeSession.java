@@ -160,16 +160,15 @@ final class SubscribeSession {
   }
 
   void start() {
-    executor.execute(
-        () -> {
-          for (Partition partition : partitions) {
-            if (partition.isDone() || partition.isCaughtUp()) {
-              partition.sendProgress();
-            }
-            partition.poll();
-          }
-          endIfDone();
-        });
+    executor.execute(() -> {
+      for (Partition partition : partitions) {
+        if (partition.isDone() || partition.isCaughtUp()) {
+          partition.sendProgress();
+        }
+        partition.poll();
+      }
+      endIfDone();
+    });
   }
 
   /** The transport can take more messages. */
@@ -183,26 +182,25 @@ final class SubscribeSession {
 
   /** Sends progress, and going_away during a drain or shutdown. Called a few times a second. */
   void tick() {
-    executor.execute(
-        () -> {
-          if (ended) {
-            return;
-          }
-          notifyGoAway();
-          followGrowth();
-          memory.tick(
-              this::maySend,
-              () -> sendQueue.drain(() -> true, Partition::dropBuffered),
-              () -> waiting.drain(memory::mayRead, Partition::poll));
-          turns.tick();
-          long now = broker.nanoTime();
-          for (Partition partition : partitions) {
-            boolean isDue = partition.owesProgress || now - partition.sentNanos >= progressNanos;
-            if (!partition.isDone() && partition.highWatermark >= 0 && isDue && out.isReady()) {
-              partition.sendProgress();
-            }
-          }
-        });
+    executor.execute(() -> {
+      if (ended) {
+        return;
+      }
+      notifyGoAway();
+      followGrowth();
+      memory.tick(
+          this::maySend,
+          () -> sendQueue.drain(() -> true, Partition::dropBuffered),
+          () -> waiting.drain(memory::mayRead, Partition::poll));
+      turns.tick();
+      long now = broker.nanoTime();
+      for (Partition partition : partitions) {
+        boolean isDue = partition.owesProgress || now - partition.sentNanos >= progressNanos;
+        if (!partition.isDone() && partition.highWatermark >= 0 && isDue && out.isReady()) {
+          partition.sendProgress();
+        }
+      }
+    });
   }
 
   private boolean maySend() {

@@ -114,22 +114,21 @@ public final class EntryRepairs {
     long nowNanos = broker.nanoTime();
     Stream.concat(raft.withDamage().stream(), raft.withProblem().stream().filter(this::mayResume))
         .forEach(raftGroupId -> paces.computeIfAbsent(raftGroupId, id -> new RepairPace(nowNanos)));
-    paces.forEach(
-        (raftGroupId, pace) -> {
-          GroupView view = raft.view(raftGroupId);
-          if (!busy.contains(raftGroupId)
-              && pace.isDue(nowNanos, view == null ? List.of() : raft.damage(raftGroupId))) {
-            busy.add(raftGroupId);
-            boolean isUrgent =
-                raftGroupId == MetadataImage.METADATA_GROUP
-                    || (view != null && view.role() == Role.LEADER && pace.isPromising());
-            if (isUrgent) {
-              due.addFirst(raftGroupId);
-            } else {
-              due.addLast(raftGroupId);
-            }
-          }
-        });
+    paces.forEach((raftGroupId, pace) -> {
+      GroupView view = raft.view(raftGroupId);
+      if (!busy.contains(raftGroupId)
+          && pace.isDue(nowNanos, view == null ? List.of() : raft.damage(raftGroupId))) {
+        busy.add(raftGroupId);
+        boolean isUrgent =
+            raftGroupId == MetadataImage.METADATA_GROUP
+                || (view != null && view.role() == Role.LEADER && pace.isPromising());
+        if (isUrgent) {
+          due.addFirst(raftGroupId);
+        } else {
+          due.addLast(raftGroupId);
+        }
+      }
+    });
     beginPasses();
     note.update(mayAskOthers);
   }
@@ -173,11 +172,10 @@ public final class EntryRepairs {
     Async.onTimer(
         broker,
         pass.run()
-            .thenCompose(
-                ok ->
-                    mayResume(raftGroupId)
-                        ? raft.resume(raftGroupId)
-                        : CompletableFuture.completedFuture(false)),
+            .thenCompose(ok ->
+                mayResume(raftGroupId)
+                    ? raft.resume(raftGroupId)
+                    : CompletableFuture.completedFuture(false)),
         resumed -> ended(raftGroupId, pass));
   }
 

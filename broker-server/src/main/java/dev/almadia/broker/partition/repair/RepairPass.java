@@ -132,18 +132,17 @@ final class RepairPass {
     return shared
         .donors()
         .ask(donors, empty)
-        .thenCompose(
-            choice -> {
-              nextIndex = choice.nextIndex();
-              choice.withoutCopy().stream()
-                  .limit(LAST_COPIES_MAX - lastCopies.size())
-                  .forEach(lastCopies::add);
-              List<Entry> copies = choice.chosen();
-              return copies.isEmpty()
-                  ? nothing()
-                  : raft.repair(new Repair(raftGroupId, replicaId, copies))
-                      .thenCompose(synced -> shared.lane().supply(() -> confirm(copies)));
-            });
+        .thenCompose(choice -> {
+          nextIndex = choice.nextIndex();
+          choice.withoutCopy().stream()
+              .limit(LAST_COPIES_MAX - lastCopies.size())
+              .forEach(lastCopies::add);
+          List<Entry> copies = choice.chosen();
+          return copies.isEmpty()
+              ? nothing()
+              : raft.repair(new Repair(raftGroupId, replicaId, copies))
+                  .thenCompose(synced -> shared.lane().supply(() -> confirm(copies)));
+        });
   }
 
   /** Only a read proves that the store has taken a copy. */

@@ -106,13 +106,12 @@ public final class PartitionTrims {
 
     private CompletableFuture<TrimPartitionResponse> start() {
       return LeaderCall.start(context, hop, Context.current().fork(), budget, this)
-          .exceptionallyCompose(
-              thrown -> {
-                BrokerError error = Statuses.errorOf(thrown);
-                return asked != null && error != null && Retryable.is(error)
-                    ? Async.refused(unknown())
-                    : CompletableFuture.failedFuture(thrown);
-              });
+          .exceptionallyCompose(thrown -> {
+            BrokerError error = Statuses.errorOf(thrown);
+            return asked != null && error != null && Retryable.is(error)
+                ? Async.refused(unknown())
+                : CompletableFuture.failedFuture(thrown);
+          });
     }
 
     @Override
@@ -188,7 +187,7 @@ public final class PartitionTrims {
         return Async.refused(notNow());
       }
       partition.trims().trim(cut);
-      return Async.pause(context, pauseMs).thenCompose(unused -> advance(partition, cut));
+      return Async.pause(context, pauseMs).thenCompose(_ -> advance(partition, cut));
     }
 
     private TrimPartitionResponse answer(TrimPoint cut) {

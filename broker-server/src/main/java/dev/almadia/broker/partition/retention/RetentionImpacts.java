@@ -78,16 +78,14 @@ public final class RetentionImpacts {
     Map<Long, PartitionImpact> found = new ConcurrentHashMap<>();
     CompletableFuture<?>[] calls =
         asked.entrySet().stream()
-            .map(
-                one ->
-                    Async.watched(ask(one.getKey(), one.getValue().build()))
-                        .handle(
-                            (answer, thrown) -> {
-                              if (thrown == null) {
-                                found.putAll(answer.getImpactsMap());
-                              }
-                              return null;
-                            }))
+            .map(one ->
+                Async.watched(ask(one.getKey(), one.getValue().build()))
+                    .handle((answer, thrown) -> {
+                      if (thrown == null) {
+                        found.putAll(answer.getImpactsMap());
+                      }
+                      return null;
+                    }))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(calls).thenApply(done -> sum(topic, found));
   }
@@ -136,22 +134,18 @@ public final class RetentionImpacts {
                       partition
                           .read(lane, () -> measure(partition, view, limits))
                           .thenAccept(impact -> impacts.put(raftGroupId, impact)))
-                  .exceptionally(
-                      thrown -> {
-                        LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);
-                        return null;
-                      }));
+                  .exceptionally(thrown -> {
+                    LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);
+                    return null;
+                  }));
         }
       }
     }
     return CompletableFuture.anyOf(
             CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)),
             Async.pause(context, MEASURE_MS))
-        .thenApply(
-            any ->
-                MeasureRetentionResponse.newBuilder()
-                    .putAllImpacts(new TreeMap<>(impacts))
-                    .build());
+        .thenApply(any ->
+            MeasureRetentionResponse.newBuilder().putAllImpacts(new TreeMap<>(impacts)).build());
   }
 
   private PartitionImpact measure(Partition partition, GroupView view, RetentionLimits limits) {

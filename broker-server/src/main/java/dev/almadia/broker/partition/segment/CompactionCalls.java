@@ -61,25 +61,24 @@ public final class CompactionCalls {
   public CompletableFuture<GetLatestResponse> latest(GetLatestRequest request, CallContext call) {
     return topics
         .find(request.getTopic(), request.getPartition(), call)
-        .thenCompose(
-            topic -> {
-              byte[] key = request.getKey().toByteArray();
-              int number =
-                  request.hasPartition()
-                      ? request.getPartition()
-                      : Murmur2.partition(key, 0, key.length, topic.partitions().size());
-              var forwarded = request.toBuilder().setPartition(number).build();
-              return atLeader(
-                  topic,
-                  number,
-                  call,
-                  leaders.unary(
-                      ConsumerServiceGrpc.getGetLatestMethod(), forwarded, Forwarder.Effect.READ),
-                  (partition, view) ->
-                      partition.read(
-                          broker.readPool().of(call.caller()),
-                          () -> responseOf(topic, number, partition, request.getKey())));
-            });
+        .thenCompose(topic -> {
+          byte[] key = request.getKey().toByteArray();
+          int number =
+              request.hasPartition()
+                  ? request.getPartition()
+                  : Murmur2.partition(key, 0, key.length, topic.partitions().size());
+          var forwarded = request.toBuilder().setPartition(number).build();
+          return atLeader(
+              topic,
+              number,
+              call,
+              leaders.unary(
+                  ConsumerServiceGrpc.getGetLatestMethod(), forwarded, Forwarder.Effect.READ),
+              (partition, view) ->
+                  partition.read(
+                      broker.readPool().of(call.caller()),
+                      () -> responseOf(topic, number, partition, request.getKey())));
+        });
   }
 
   private GetLatestResponse responseOf(
@@ -113,14 +112,13 @@ public final class CompactionCalls {
             .forwardingFor(COMPACT_MS);
     return topics
         .find(request.getTopic(), request.getPartition(), call)
-        .thenCompose(
-            topic ->
-                atLeader(
-                    topic,
-                    request.getPartition(),
-                    call,
-                    unary,
-                    (partition, view) -> compactHere(view, call)));
+        .thenCompose(topic ->
+            atLeader(
+                topic,
+                request.getPartition(),
+                call,
+                unary,
+                (partition, view) -> compactHere(view, call)));
   }
 
   /**
@@ -130,9 +128,8 @@ public final class CompactionCalls {
   private CompletableFuture<CompactPartitionResponse> compactHere(
       GroupView view, CallContext call) {
     return Async.decided(broker.metadataBarrier(call.deadline()))
-        .thenCompose(
-            barrier ->
-                Async.ifAccepted(CallRights.check(call.context()), ok -> jobs.compact(view)));
+        .thenCompose(barrier ->
+            Async.ifAccepted(CallRights.check(call.context()), ok -> jobs.compact(view)));
   }
 
   /** Runs a step on the confirmed leader. Both calls may be repeated. */

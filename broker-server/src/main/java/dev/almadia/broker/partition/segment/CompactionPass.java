@@ -127,15 +127,14 @@ final class CompactionPass {
     Iterator<List<Segment>> newer =
         (windows.size() == 1 ? List.of(List.<Segment>of()) : windows.subList(1, windows.size()))
             .iterator();
-    return work.repeat(
-        () -> {
-          List<KeyMerge.Input> inputs = new ArrayList<>();
-          window.forEach(found -> inputs.add(new KeyMerge.Input(rowsOf(found.segment()), found)));
-          newer.next().forEach(segment -> inputs.add(new KeyMerge.Input(rowsOf(segment), null)));
-          KeyMerge merge = new KeyMerge(inputs, !plan.isMarked());
-          return work.unhurried(partition.raftGroupId(), () -> merge.step(work.limits.stepBytes()))
-              .thenApply(ok -> newer.hasNext());
-        });
+    return work.repeat(() -> {
+      List<KeyMerge.Input> inputs = new ArrayList<>();
+      window.forEach(found -> inputs.add(new KeyMerge.Input(rowsOf(found.segment()), found)));
+      newer.next().forEach(segment -> inputs.add(new KeyMerge.Input(rowsOf(segment), null)));
+      KeyMerge merge = new KeyMerge(inputs, !plan.isMarked());
+      return work.unhurried(partition.raftGroupId(), () -> merge.step(work.limits.stepBytes()))
+          .thenApply(ok -> newer.hasNext());
+    });
   }
 
   /** Selects what stays of adjacent segments, and makes one segment of it. */
@@ -155,23 +154,21 @@ final class CompactionPass {
             before,
             survivors::contains,
             plan.expiredBefore())
-        .thenCompose(
-            after -> {
-              CompactionState.Builder state = partition.segments().list().compaction().toBuilder();
-              state.setDeletesRemovedBefore(
-                  Math.max(state.getDeletesRemovedBefore(), survivors.deletesRemovedBefore()));
-              if (plan.endOffset() > partition.segments().list().compactedBefore()
-                  && Features.isUsed(Feature.UNFINISHED_PASSES, work.broker.image())) {
-                state.setUnfinishedPassEnd(
-                    Math.max(state.getUnfinishedPassEnd(), plan.endOffset()));
-              }
-              return changes
-                  .commit(
-                      SegmentChange.newBuilder().setSegment(after).setCompaction(state),
-                      false,
-                      isWanted)
-                  .thenApply(ok -> count(before, after));
-            });
+        .thenCompose(after -> {
+          CompactionState.Builder state = partition.segments().list().compaction().toBuilder();
+          state.setDeletesRemovedBefore(
+              Math.max(state.getDeletesRemovedBefore(), survivors.deletesRemovedBefore()));
+          if (plan.endOffset() > partition.segments().list().compactedBefore()
+              && Features.isUsed(Feature.UNFINISHED_PASSES, work.broker.image())) {
+            state.setUnfinishedPassEnd(Math.max(state.getUnfinishedPassEnd(), plan.endOffset()));
+          }
+          return changes
+              .commit(
+                  SegmentChange.newBuilder().setSegment(after).setCompaction(state),
+                  false,
+                  isWanted)
+              .thenApply(ok -> count(before, after));
+        });
   }
 
   private Ok count(List<Segment> before, Segment after) {
@@ -188,11 +185,10 @@ final class CompactionPass {
         plan.ended(partition.segments().list(), hasLeftSome, work.broker.wallMillis());
     return changes
         .commit(SegmentChange.newBuilder().setCompaction(state), false, isWanted)
-        .thenApply(
-            ok -> {
-              isOver = true;
-              Metric.COMPACTION_PASSES.counter(work.broker.meters()).increment();
-              return ok;
-            });
+        .thenApply(ok -> {
+          isOver = true;
+          Metric.COMPACTION_PASSES.counter(work.broker.meters()).increment();
+          return ok;
+        });
   }
 }

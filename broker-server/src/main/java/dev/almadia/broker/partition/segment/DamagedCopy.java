@@ -135,12 +135,11 @@ final class DamagedCopy {
   CompletableFuture<?> addTo(List<byte[]> versions, SegmentSalvage.Part part) {
     ByteBuffer bytes = ByteBuffer.allocate(isAbsent ? 0 : part.length());
     return fill(bytes, part.position())
-        .thenRun(
-            () -> {
-              if (!isAbsent) {
-                versions.add(bytes.array());
-              }
-            });
+        .thenRun(() -> {
+          if (!isAbsent) {
+            versions.add(bytes.array());
+          }
+        });
   }
 
   private CompletableFuture<Ok> fill(ByteBuffer bytes, int start) {
@@ -154,12 +153,11 @@ final class DamagedCopy {
     int position = start + bytes.position();
     return pieces
         .read(position, Math.min(PIECE_BYTES, segment.getFileBytes() - position))
-        .thenCompose(
-            read -> {
-              piece = read;
-              piecePosition = position;
-              isAbsent = read.length == 0;
-              return fill(bytes, start);
-            });
+        .thenCompose(read -> {
+          piece = read;
+          piecePosition = position;
+          isAbsent = read.length == 0;
+          return fill(bytes, start);
+        });
   }
 }

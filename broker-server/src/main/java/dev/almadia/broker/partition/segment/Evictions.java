@@ -83,15 +83,14 @@ final class Evictions {
     Async.detach(isIntact);
     return CompletableFuture.anyOf(
             isIntact, work.pause(TimeUnit.MILLISECONDS.toNanos(CONFIRM_WAIT_MS)))
-        .thenApply(
-            any ->
-                response
-                    .setSegment(segment)
-                    .setVerdict(
-                        isIntact.isDone()
-                            ? verdictOf(isIntact.join())
-                            : ObjectVerdict.OBJECT_VERDICT_UNSPECIFIED)
-                    .build());
+        .thenApply(any ->
+            response
+                .setSegment(segment)
+                .setVerdict(
+                    isIntact.isDone()
+                        ? verdictOf(isIntact.join())
+                        : ObjectVerdict.OBJECT_VERDICT_UNSPECIFIED)
+                .build());
   }
 
   private static ObjectVerdict verdictOf(boolean isIntact) {
@@ -148,15 +147,14 @@ final class Evictions {
 
   private CompletableFuture<?> evict(Partition partition, Segment segment, KeptFiles kept) {
     return isSeen(partition, segment)
-        .thenAccept(
-            isSeen -> {
-              // The list is checked again, because an unsafe recovery may have undone the upload
-              // mark.
-              if (isSeen && partition.segments().list().current(segment).getUploaded()) {
-                partition.segments().shelf().setLastEviction(kept.evictionOf(segment));
-                delete(partition.raftGroupId(), segment.getName());
-              }
-            });
+        .thenAccept(isSeen -> {
+          // The list is checked again, because an unsafe recovery may have undone the upload
+          // mark.
+          if (isSeen && partition.segments().list().current(segment).getUploaded()) {
+            partition.segments().shelf().setLastEviction(kept.evictionOf(segment));
+            delete(partition.raftGroupId(), segment.getName());
+          }
+        });
   }
 
   private CompletableFuture<Boolean> isSeen(Partition partition, Segment segment) {
@@ -164,11 +162,8 @@ final class Evictions {
     return Async.orElse(
             askLeader(raftGroupId, segment.getName()), ConfirmObjectResponse.getDefaultInstance())
         .thenCompose(response -> isIntact(partition, segment, response.getVerdict()))
-        .thenCompose(
-            isIntact ->
-                isIntact
-                    ? isStillThere(partition, segment)
-                    : CompletableFuture.completedFuture(false));
+        .thenCompose(isIntact ->
+            isIntact ? isStillThere(partition, segment) : CompletableFuture.completedFuture(false));
   }
 
   /**
@@ -187,11 +182,10 @@ final class Evictions {
     }
     return work.objects
         .has(partition.raftGroupId(), segment)
-        .thenCompose(
-            isThere ->
-                isThere
-                    ? work.objects.confirm(partition, segment)
-                    : CompletableFuture.completedFuture(false));
+        .thenCompose(isThere ->
+            isThere
+                ? work.objects.confirm(partition, segment)
+                : CompletableFuture.completedFuture(false));
   }
 
   /**
@@ -201,11 +195,10 @@ final class Evictions {
   private CompletableFuture<Boolean> isStillThere(Partition partition, Segment segment) {
     return work.objects
         .has(partition.raftGroupId(), segment)
-        .thenCompose(
-            isThere ->
-                isThere
-                    ? CompletableFuture.completedFuture(true)
-                    : work.objects.check(partition, segment));
+        .thenCompose(isThere ->
+            isThere
+                ? CompletableFuture.completedFuture(true)
+                : work.objects.check(partition, segment));
   }
 
   /** Asks until the leader's read has ended. It fails unless another broker leads. */
@@ -217,15 +210,13 @@ final class Evictions {
     var request =
         ConfirmObjectRequest.newBuilder().setGroupId(raftGroupId).setSegment(name).build();
     ConfirmObjectResponse[] last = {ConfirmObjectResponse.getDefaultInstance()};
-    return work.repeat(
-            () ->
-                work.call(leader, BrokerServiceGrpc.getConfirmObjectMethod(), request, CALL_MS)
-                    .thenApply(
-                        response -> {
-                          last[0] = response;
-                          return response.hasSegment()
-                              && response.getVerdict() == ObjectVerdict.OBJECT_VERDICT_UNSPECIFIED;
-                        }))
+    return work.repeat(() ->
+            work.call(leader, BrokerServiceGrpc.getConfirmObjectMethod(), request, CALL_MS)
+                .thenApply(response -> {
+                  last[0] = response;
+                  return response.hasSegment()
+                      && response.getVerdict() == ObjectVerdict.OBJECT_VERDICT_UNSPECIFIED;
+                }))
         .thenApply(ok -> last[0]);
   }
 
@@ -236,31 +227,28 @@ final class Evictions {
    */
   private CompletableFuture<?> evictLeft(long raftGroupId, String name) {
     return askLeader(raftGroupId, name)
-        .thenCompose(
-            response ->
-                switch (response.getVerdict()) {
-                  case OBJECT_VERDICT_INTACT, OBJECT_VERDICT_UNUSED ->
-                      CompletableFuture.completedFuture(true);
-                  // The next turn asks again. A damaged file stays, for its other batches.
-                  case OBJECT_VERDICT_LOST ->
-                      work.objects
-                          .upload(raftGroupId, response.getSegment())
-                          .thenApply(ok -> false)
-                          .exceptionallyCompose(
-                              thrown ->
-                                  Statuses.unwrap(thrown) instanceof StoreException e
-                                          && e.reason() == StoreException.Reason.NOT_FOUND
-                                      ? CompletableFuture.completedFuture(true)
-                                      : CompletableFuture.failedFuture(thrown));
-                  case OBJECT_VERDICT_UNSPECIFIED, UNRECOGNIZED ->
-                      CompletableFuture.completedFuture(false);
-                })
-        .thenAccept(
-            mayGo -> {
-              if (mayGo && work.hasLeft(raftGroupId)) {
-                delete(raftGroupId, name);
-              }
-            });
+        .thenCompose(response ->
+            switch (response.getVerdict()) {
+              case OBJECT_VERDICT_INTACT, OBJECT_VERDICT_UNUSED ->
+                  CompletableFuture.completedFuture(true);
+              // The next turn asks again. A damaged file stays, for its other batches.
+              case OBJECT_VERDICT_LOST ->
+                  work.objects
+                      .upload(raftGroupId, response.getSegment())
+                      .thenApply(ok -> false)
+                      .exceptionallyCompose(thrown ->
+                          Statuses.unwrap(thrown) instanceof StoreException e
+                                  && e.reason() == StoreException.Reason.NOT_FOUND
+                              ? CompletableFuture.completedFuture(true)
+                              : CompletableFuture.failedFuture(thrown));
+              case OBJECT_VERDICT_UNSPECIFIED, UNRECOGNIZED ->
+                  CompletableFuture.completedFuture(false);
+            })
+        .thenAccept(mayGo -> {
+          if (mayGo && work.hasLeft(raftGroupId)) {
+            delete(raftGroupId, name);
+          }
+        });
   }
 
   private void delete(long raftGroupId, String name) {

@@ -82,11 +82,10 @@ final class Inspector {
     String folder = bucket.keys().folder(partition.raftGroupId());
     String manifests = bucket.keys().manifests(partition.raftGroupId());
     return work.onThread(bucket.call(Lane.UPKEEP, store -> listing(store, folder, manifests)))
-        .thenCompose(
-            listing -> {
-              noteMissing(before, folder, listing.sizes());
-              return judgeByContent(listing.manifests()).thenCompose(ok -> sort(listing));
-            });
+        .thenCompose(listing -> {
+          noteMissing(before, folder, listing.sizes());
+          return judgeByContent(listing.manifests()).thenCompose(ok -> sort(listing));
+        });
   }
 
   private static Listing listing(ObjectStore store, String folder, String manifestsFolder) {
@@ -144,11 +143,10 @@ final class Inspector {
             .filter(one -> !one.parsed().hasEpoch() && !one.isNoted() && !own.contains(one.name()))
             .toList()
             .iterator();
-    return work.repeat(
-        () ->
-            left.hasNext()
-                ? judgeByContent(left.next()).thenApply(ok -> true)
-                : CompletableFuture.completedFuture(false));
+    return work.repeat(() ->
+        left.hasNext()
+            ? judgeByContent(left.next()).thenApply(ok -> true)
+            : CompletableFuture.completedFuture(false));
   }
 
   private CompletableFuture<Ok> judgeByContent(Document manifest) {
@@ -157,21 +155,19 @@ final class Inspector {
     return work.onThread(
             bucket.call(
                 Lane.UPKEEP, store -> Optional.ofNullable(Documents.readManifest(store, manifest))))
-        .thenCompose(
-            found -> {
-              if (found
-                  .map(list -> Ownership.canFollow(list, list()))
-                  .orElse(name.position() <= list().version() && name.term() <= term)) {
-                own.add(manifest.name());
-                return CompletableFuture.completedFuture(Ok.OK);
-              }
-              return confirmLeadership()
-                  .thenCompose(
-                      ok -> {
-                        noted.add(manifest.name());
-                        return bucket.run(Lane.UPKEEP, store -> Documents.note(store, manifest));
-                      });
-            });
+        .thenCompose(found -> {
+          if (found
+              .map(list -> Ownership.canFollow(list, list()))
+              .orElse(name.position() <= list().version() && name.term() <= term)) {
+            own.add(manifest.name());
+            return CompletableFuture.completedFuture(Ok.OK);
+          }
+          return confirmLeadership()
+              .thenCompose(ok -> {
+                noted.add(manifest.name());
+                return bucket.run(Lane.UPKEEP, store -> Documents.note(store, manifest));
+              });
+        });
   }
 
   /**
@@ -188,24 +184,22 @@ final class Inspector {
     Map<Boolean, List<Document>> isOwn =
         listing.manifests().stream()
             .collect(
-                Collectors.partitioningBy(
-                    one ->
-                        one.parsed().hasEpoch()
-                            ? one.parsed().isIn(list.lineage())
-                            : isOwnWithoutEpoch(one)));
+                Collectors.partitioningBy(one ->
+                    one.parsed().hasEpoch()
+                        ? one.parsed().isIn(list.lineage())
+                        : isOwnWithoutEpoch(one)));
     Set<String> listed =
         list.segments().stream()
             .map(segment -> segment.getName() + ObjectKeys.SEGMENT)
             .collect(Collectors.toSet());
     List<String> foreign =
         listing.sizes().keySet().stream()
-            .filter(
-                name -> {
-                  Stamp stamp = Stamp.of(name);
-                  return stamp != null
-                      && !listed.contains(name)
-                      && (Ownership.isForeign(stamp, list) || Ownership.isAhead(stamp, list, term));
-                })
+            .filter(name -> {
+              Stamp stamp = Stamp.of(name);
+              return stamp != null
+                  && !listed.contains(name)
+                  && (Ownership.isForeign(stamp, list) || Ownership.isAhead(stamp, list, term));
+            })
             .toList();
     var found =
         new Inspection(
@@ -217,11 +211,10 @@ final class Inspector {
     return (found.foreignCount() == 0
             ? CompletableFuture.completedFuture(Ok.OK)
             : confirmLeadership())
-        .thenApply(
-            ok -> {
-              foreignCount = found.foreignCount();
-              return found;
-            });
+        .thenApply(ok -> {
+          foreignCount = found.foreignCount();
+          return found;
+        });
   }
 
   /**

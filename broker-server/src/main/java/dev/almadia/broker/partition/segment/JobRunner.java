@@ -49,32 +49,34 @@ final class JobRunner {
 
   /** Starts a job. A failure is thrown, or comes with the future. */
   CompletableFuture<Ok> start(Job job, PartitionOfTopic placed) {
-    if (job instanceof Job.Adopt) {
-      return adopt(placed);
-    } else if (job instanceof Job.GiveUpFile) {
-      return commit(SegmentChange.newBuilder());
-    } else if (job instanceof Job.MarkUploads mark) {
-      return changes.mark(mark.uploadedBefore());
-    } else if (job instanceof Job.Roll roll) {
-      return roll(roll);
-    } else if (job instanceof Job.IndexKeys index) {
-      return jobs.queuesOf(partition.raftGroupId())
-          .writes()
-          .run(() -> rewrite(List.of(index.segment()), true))
-          .thenCompose(this::list);
-    } else if (job instanceof Job.StartPass start) {
-      long revision = placed.topic().revision();
-      RetentionLimits retention = RetentionLimits.of(placed.topic().config());
-      pass =
-          new CompactionPass(
-              jobs, changes, partition, start.plan(), retention, () -> topicRevision() == revision);
-      return pass.next();
-    } else if (job instanceof Job.ContinuePass) {
-      return Objects.requireNonNull(pass).next();
-    } else if (job instanceof Job.Merge merge) {
-      return rewrite(merge.segments(), merge.indexesKeys()).thenCompose(this::list);
-    }
-    throw new IllegalArgumentException(job + " does not change the list");
+    return switch (job) {
+      case Job.Adopt _ -> adopt(placed);
+      case Job.GiveUpFile _ -> commit(SegmentChange.newBuilder());
+      case Job.MarkUploads mark -> changes.mark(mark.uploadedBefore());
+      case Job.Roll roll -> roll(roll);
+      case Job.IndexKeys index ->
+          jobs.queuesOf(partition.raftGroupId())
+              .writes()
+              .run(() -> rewrite(List.of(index.segment()), true))
+              .thenCompose(this::list);
+      case Job.StartPass start -> {
+        long revision = placed.topic().revision();
+        RetentionLimits retention = RetentionLimits.of(placed.topic().config());
+        pass =
+            new CompactionPass(
+                jobs,
+                changes,
+                partition,
+                start.plan(),
+                retention,
+                () -> topicRevision() == revision);
+        yield pass.next();
+      }
+      case Job.ContinuePass _ -> Objects.requireNonNull(pass).next();
+      case Job.Merge merge ->
+          rewrite(merge.segments(), merge.indexesKeys()).thenCompose(this::list);
+      default -> throw new IllegalArgumentException(job + " does not change the list");
+    };
   }
 
   /** What the pass has removed; null until it has ended. */
@@ -104,32 +106,30 @@ final class JobRunner {
     return work.onThread(
             work.bucket.call(
                 Lane.UPKEEP, store -> Pins.adopted(store, work.broker::image, placed, begun)))
-        .thenCompose(
-            manifest -> {
-              if (partition.segments().list().version() != list.version()) {
-                throw SegmentChanges.outdated();
-              }
-              if (!TieringRules.continuesAdoption(list, manifest.list())) {
-                throw work.bucket.error(
-                    "the manifest "
-                        + begun
-                        + " has changed during the restore; put it back, or restore again");
-              }
-              return commit(
-                  TieringRules.adoption(
-                      list, term, changes.epoch(), manifest, work.limits.adoptedMax()));
-            });
+        .thenCompose(manifest -> {
+          if (partition.segments().list().version() != list.version()) {
+            throw SegmentChanges.outdated();
+          }
+          if (!TieringRules.continuesAdoption(list, manifest.list())) {
+            throw work.bucket.error(
+                "the manifest "
+                    + begun
+                    + " has changed during the restore; put it back, or restore again");
+          }
+          return commit(
+              TieringRules.adoption(
+                  list, term, changes.epoch(), manifest, work.limits.adoptedMax()));
+        });
   }
 
   private CompletableFuture<Ok> roll(Job.Roll roll) {
     return jobs.local
         .writes()
         .run(() -> build(roll))
-        .thenCompose(
-            built ->
-                built
-                    .map(segment -> listRolled(roll, segment))
-                    .orElse(CompletableFuture.completedFuture(Ok.OK)));
+        .thenCompose(built ->
+            built
+                .map(segment -> listRolled(roll, segment))
+                .orElse(CompletableFuture.completedFuture(Ok.OK)));
   }
 
   /** Empty if the roll gives way. All partitions that were due at a quiet moment stand in line. */

@@ -142,14 +142,13 @@ final class LedPartition {
     }
     waiting = new CompletableFuture<>();
     CompletableFuture<Ok> done =
-        waiting.thenCompose(
-            ok -> {
-              isBusy = true;
-              requests.waitAgain();
-              setState(state.afterFailure(Job.Kind.PASS).afterSuccess());
-              return work.start(() -> change.apply(changes))
-                  .whenComplete((changed, thrown) -> isBusy = false);
-            });
+        waiting.thenCompose(ok -> {
+          isBusy = true;
+          requests.waitAgain();
+          setState(state.afterFailure(Job.Kind.PASS).afterSuccess());
+          return work.start(() -> change.apply(changes))
+              .whenComplete((changed, thrown) -> isBusy = false);
+        });
     advance();
     return done;
   }

@@ -69,10 +69,9 @@ public final class ListedSources {
 
   /** As {@link #now}, but the sweeps of many partitions share one round of calls. */
   public CompletableFuture<Map<Long, Set<String>>> recent() {
-    return work.start(
-        () ->
-            rounds.run(
-                () -> knownUntil.isExpired() ? round() : CompletableFuture.completedFuture(known)));
+    return work.start(() ->
+        rounds.run(
+            () -> knownUntil.isExpired() ? round() : CompletableFuture.completedFuture(known)));
   }
 
   /** The keys by Raft group. A partition is absent unless a replica has shown its whole list. */
@@ -87,24 +86,20 @@ public final class ListedSources {
     }
     Iterator<PartitionImage> left =
         broker.image().partitionsByRaftGroup().values().stream()
-            .filter(
-                one ->
-                    TopicTiering.sourceOf(one.topic().config(), one.partition().partition())
-                        != null)
+            .filter(one ->
+                TopicTiering.sourceOf(one.topic().config(), one.partition().partition()) != null)
             .map(one -> one.partition())
             .iterator();
     Map<Long, Set<String>> found = new HashMap<>();
-    return work.repeat(
-            () ->
-                left.hasNext()
-                    ? askReplicas(left.next(), found).thenApply(ok -> true)
-                    : CompletableFuture.completedFuture(false))
-        .thenApply(
-            ok -> {
-              known = Map.copyOf(found);
-              knownUntil = broker.deadlineAfter(work.bucket.config().manifestMs());
-              return known;
-            });
+    return work.repeat(() ->
+            left.hasNext()
+                ? askReplicas(left.next(), found).thenApply(ok -> true)
+                : CompletableFuture.completedFuture(false))
+        .thenApply(ok -> {
+          known = Map.copyOf(found);
+          knownUntil = broker.deadlineAfter(work.bucket.config().manifestMs());
+          return known;
+        });
   }
 
   private CompletableFuture<Ok> askReplicas(
@@ -114,19 +109,16 @@ public final class ListedSources {
       found.put(raftGroupId, Set.of());
     }
     Iterator<Integer> left = reachable(partition).iterator();
-    return work.repeat(
-        () ->
-            left.hasNext() && !found.containsKey(raftGroupId)
-                ? Async.orElse(
-                        ask(left.next(), raftGroupId), ListSourcesResponse.getDefaultInstance())
-                    .thenApply(
-                        response -> {
-                          if (response.getAdopted()) {
-                            found.put(raftGroupId, Set.copyOf(response.getKeysList()));
-                          }
-                          return true;
-                        })
-                : CompletableFuture.completedFuture(false));
+    return work.repeat(() ->
+        left.hasNext() && !found.containsKey(raftGroupId)
+            ? Async.orElse(ask(left.next(), raftGroupId), ListSourcesResponse.getDefaultInstance())
+                .thenApply(response -> {
+                  if (response.getAdopted()) {
+                    found.put(raftGroupId, Set.copyOf(response.getKeysList()));
+                  }
+                  return true;
+                })
+            : CompletableFuture.completedFuture(false));
   }
 
   /** The brokers with a replica; this one is first. */

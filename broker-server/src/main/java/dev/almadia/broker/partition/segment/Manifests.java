@@ -110,21 +110,20 @@ final class Manifests {
                             newest,
                             list,
                             ManifestPages.stored(store, found.pages(), isRead))))
-        .thenApply(
-            checked -> {
-              setSaved(checked.saved());
-              storedPages = checked.storedPages();
-              lacksPages = checked.lacksPages();
-              scrubbedCuts.removeAll(cuts);
-              checkedName = newest == null ? "" : newest.name();
-              described = null;
-              return Ok.OK;
-            });
+        .thenApply(checked -> {
+          setSaved(checked.saved());
+          storedPages = checked.storedPages();
+          lacksPages = checked.lacksPages();
+          scrubbedCuts.removeAll(cuts);
+          checkedName = newest == null ? "" : newest.name();
+          described = null;
+          return Ok.OK;
+        });
   }
 
   private Checked check(ObjectStore store, Document newest, SegmentList list, Set<String> stored) {
     // The read below does not see a copy that the repair adds, but the listed copies suffice.
-    boolean unused = Documents.repair(store, newest);
+    boolean _ = Documents.repair(store, newest);
     ManifestPages own = pagesOf(list);
     return new Checked(
         Documents.readManifest(
@@ -172,14 +171,13 @@ final class Manifests {
     String key = bucket.keys().manifests(partition.raftGroupId()) + name;
     inspector.trust(name);
     return work.onThread(bucket.run(Lane.UPKEEP, store -> pages.write(store, key, stored)))
-        .thenApply(
-            ok -> {
-              setSaved(list);
-              described = list;
-              storedPages = Set.copyOf(pages.manifest().getPagesList());
-              lacksPages = false;
-              return ok;
-            });
+        .thenApply(ok -> {
+          setSaved(list);
+          described = list;
+          storedPages = Set.copyOf(pages.manifest().getPagesList());
+          lacksPages = false;
+          return ok;
+        });
   }
 
   /**

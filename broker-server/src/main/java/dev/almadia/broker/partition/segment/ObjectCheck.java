@@ -38,26 +38,22 @@ final class ObjectCheck {
                 problem[0].isEmpty() ? partition.segments().lostObjects().problem() : problem[0];
     Iterator<Segment> left = uploaded.iterator();
     return compareSizes(work, partition, uploaded, noteProblem)
-        .thenCompose(
-            ok ->
-                work.repeat(
-                    () ->
-                        reads && left.hasNext()
-                            ? work.objects
-                                .check(partition, left.next())
-                                .thenApply(
-                                    isIntact -> {
-                                      if (!isIntact) {
-                                        noteProblem.run();
-                                      }
-                                      return true;
-                                    })
-                            : CompletableFuture.completedFuture(false)))
-        .thenApply(
-            ok -> {
-              noteProblem.run();
-              return problem[0];
-            });
+        .thenCompose(ok ->
+            work.repeat(() ->
+                reads && left.hasNext()
+                    ? work.objects
+                        .check(partition, left.next())
+                        .thenApply(isIntact -> {
+                          if (!isIntact) {
+                            noteProblem.run();
+                          }
+                          return true;
+                        })
+                    : CompletableFuture.completedFuture(false)))
+        .thenApply(ok -> {
+          noteProblem.run();
+          return problem[0];
+        });
   }
 
   /** Lists each folder once. */
@@ -68,16 +64,15 @@ final class ObjectCheck {
             .map(one -> work.bucket.keys().objectOf(partition.raftGroupId(), one))
             .toList();
     return work.onThread(work.bucket.call(Lane.UPKEEP, store -> sizesOf(store, keys)))
-        .thenAccept(
-            sizes -> {
-              for (int number = 0; number < segments.size(); number++) {
-                Segment segment = segments.get(number);
-                if (Inspector.noteSize(
-                    partition, segment, keys.get(number), sizes.get(keys.get(number)))) {
-                  onLoss.run();
-                }
-              }
-            });
+        .thenAccept(sizes -> {
+          for (int number = 0; number < segments.size(); number++) {
+            Segment segment = segments.get(number);
+            if (Inspector.noteSize(
+                partition, segment, keys.get(number), sizes.get(keys.get(number)))) {
+              onLoss.run();
+            }
+          }
+        });
   }
 
   private static Map<String, Long> sizesOf(ObjectStore store, List<String> keys) {
@@ -85,10 +80,9 @@ final class ObjectCheck {
     keys.stream()
         .map(ObjectKeys::folderOf)
         .distinct()
-        .forEach(
-            folder ->
-                Inspector.sizesIn(store, folder)
-                    .forEach((name, bytes) -> sizes.put(folder + name, bytes)));
+        .forEach(folder ->
+            Inspector.sizesIn(store, folder)
+                .forEach((name, bytes) -> sizes.put(folder + name, bytes)));
     return sizes;
   }
 }

@@ -94,23 +94,21 @@ final class ObjectRepairs {
 
   private CompletableFuture<Ok> round(Partition partition, int pauses) {
     Iterator<Segment> left = partition.segments().lostObjects().segments().iterator();
-    return work.repeat(
-            () ->
-                left.hasNext()
-                    ? turns.run(() -> repair(partition, left.next())).thenApply(ok -> true)
-                    : CompletableFuture.completedFuture(false))
-        .handle(
-            (ok, thrown) -> {
-              // A failure is logged only for debugging, since the bucket reports a failing store.
-              // The pause is then short, so that repairs resume soon after the store is back.
-              if (thrown != null) {
-                LOG.debug("a lost object is not repaired", work.causeOf(thrown));
-              }
-              nextRounds.put(
-                  partition.raftGroupId(),
-                  broker.deadlineAfter((thrown == null ? pauses : 1) * work.limits.retryMs()));
-              return Ok.OK;
-            });
+    return work.repeat(() ->
+            left.hasNext()
+                ? turns.run(() -> repair(partition, left.next())).thenApply(ok -> true)
+                : CompletableFuture.completedFuture(false))
+        .handle((ok, thrown) -> {
+          // A failure is logged only for debugging, since the bucket reports a failing store.
+          // The pause is then short, so that repairs resume soon after the store is back.
+          if (thrown != null) {
+            LOG.debug("a lost object is not repaired", work.causeOf(thrown));
+          }
+          nextRounds.put(
+              partition.raftGroupId(),
+              broker.deadlineAfter((thrown == null ? pauses : 1) * work.limits.retryMs()));
+          return Ok.OK;
+        });
   }
 
   private CompletableFuture<Ok> repair(Partition partition, Segment segment) {
@@ -121,19 +119,17 @@ final class ObjectRepairs {
     if (segments.shelf().holds(segment)) {
       return work.objects
           .upload(partition, segment)
-          .thenApply(
-              ok -> {
-                segments.lostObjects().remove(segment);
-                return ok;
-              });
+          .thenApply(ok -> {
+            segments.lostObjects().remove(segment);
+            return ok;
+          });
     }
     return work.objects
         .check(partition, segment)
-        .thenCompose(
-            isIntact ->
-                isIntact || !segment.getSource().isEmpty()
-                    ? CompletableFuture.completedFuture(Ok.OK)
-                    : askOthers(partition, segment));
+        .thenCompose(isIntact ->
+            isIntact || !segment.getSource().isEmpty()
+                ? CompletableFuture.completedFuture(Ok.OK)
+                : askOthers(partition, segment));
   }
 
   /** Asks the members in turn, until one has the file. If none has, it tries the damaged copies. */
@@ -151,32 +147,26 @@ final class ObjectRepairs {
             .setGroupId(partition.raftGroupId())
             .setSegment(segment)
             .build();
-    return work.repeat(
-        () ->
-            left.hasNext()
-                ? Async.orElse(
-                    work.call(
-                            left.next(),
-                            BrokerServiceGrpc.getRepairObjectMethod(),
-                            request,
-                            CALL_MS)
-                        .thenApply(response -> !response.getHeld()),
-                    true)
-                : mend(partition, segment));
+    return work.repeat(() ->
+        left.hasNext()
+            ? Async.orElse(
+                work.call(left.next(), BrokerServiceGrpc.getRepairObjectMethod(), request, CALL_MS)
+                    .thenApply(response -> !response.getHeld()),
+                true)
+            : mend(partition, segment));
   }
 
   /** Tries to assemble the segment. It never fails, so the round goes on with the other objects. */
   private CompletableFuture<Boolean> mend(Partition partition, Segment segment) {
     return work.start(() -> mends.mend(partition, segment))
-        .handle(
-            (ok, thrown) -> {
-              if (thrown != null) {
-                LOG.debug(
-                    "the object of segment {} is not put together",
-                    segment.getName(),
-                    work.causeOf(thrown));
-              }
-              return false;
-            });
+        .handle((ok, thrown) -> {
+          if (thrown != null) {
+            LOG.debug(
+                "the object of segment {} is not put together",
+                segment.getName(),
+                work.causeOf(thrown));
+          }
+          return false;
+        });
   }
 }

@@ -71,12 +71,11 @@ final class ObjectScrub {
       }
       timetable.start();
       return read(segment.getName(), segment.getFirstOffset())
-          .thenApply(
-              ok -> {
-                timetable.finish(segment);
-                onRead.accept(segment);
-                return true;
-              });
+          .thenApply(ok -> {
+            timetable.finish(segment);
+            onRead.accept(segment);
+            return true;
+          });
     }
 
     /** Skips a segment that has left the list since it was planned. */

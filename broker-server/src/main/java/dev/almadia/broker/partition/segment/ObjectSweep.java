@@ -92,9 +92,8 @@ final class ObjectSweep {
     unsweptMs = Long.MAX_VALUE;
     isWaiting = false;
     return work.onThread(inspection.get().thenCompose(found -> sweep(found, oldMs)))
-        .whenComplete(
-            (isClean, thrown) ->
-                noteManifest(Boolean.TRUE.equals(isClean) ? Long.MAX_VALUE : dueMs));
+        .whenComplete((isClean, thrown) ->
+            noteManifest(Boolean.TRUE.equals(isClean) ? Long.MAX_VALUE : dueMs));
   }
 
   private CompletableFuture<Boolean> sweep(Inspection found, long oldMs) {
@@ -106,14 +105,12 @@ final class ObjectSweep {
     }
     SegmentList own = partition.segments().list();
     return work.onThread(bucket.call(Lane.SWEEPS, store -> plan(store, found, old, own)))
-        .thenCompose(
-            plan ->
-                plan.garbage().isEmpty() && plan.older().isEmpty() && plan.pages().isEmpty()
-                    ? CompletableFuture.completedFuture(true)
-                    : areIntact(plan.rewrites())
-                        .thenCompose(
-                            intact ->
-                                intact ? delete(plan) : CompletableFuture.completedFuture(false)));
+        .thenCompose(plan ->
+            plan.garbage().isEmpty() && plan.older().isEmpty() && plan.pages().isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : areIntact(plan.rewrites())
+                    .thenCompose(intact ->
+                        intact ? delete(plan) : CompletableFuture.completedFuture(false)));
   }
 
   /**
@@ -142,13 +139,12 @@ final class ObjectSweep {
   private CompletableFuture<Boolean> areIntact(List<Segment> segments) {
     Iterator<Segment> left = segments.iterator();
     boolean[] isIntact = {true};
-    return work.repeat(
-            () ->
-                left.hasNext()
-                    ? work.objects
-                        .check(partition, left.next())
-                        .thenApply(intact -> isIntact[0] = intact)
-                    : CompletableFuture.completedFuture(false))
+    return work.repeat(() ->
+            left.hasNext()
+                ? work.objects
+                    .check(partition, left.next())
+                    .thenApply(intact -> isIntact[0] = intact)
+                : CompletableFuture.completedFuture(false))
         .thenApply(ok -> isIntact[0]);
   }
 
@@ -171,14 +167,13 @@ final class ObjectSweep {
                   ? Outcome.CLEAN
                   : Outcome.REFERENCED;
             })
-        .thenApply(
-            outcome -> {
-              isWaiting = outcome == Outcome.REFERENCED;
-              if (outcome == Outcome.CLEAN) {
-                inspector.forget(plan.older());
-              }
-              return outcome == Outcome.CLEAN;
-            });
+        .thenApply(outcome -> {
+          isWaiting = outcome == Outcome.REFERENCED;
+          if (outcome == Outcome.CLEAN) {
+            inspector.forget(plan.older());
+          }
+          return outcome == Outcome.CLEAN;
+        });
   }
 
   private enum Outcome {
@@ -205,12 +200,11 @@ final class ObjectSweep {
       CompletableFuture<Map<Long, Set<String>>> asked,
       BiFunction<ObjectStore, Map<Long, Set<String>>, T> request) {
     return work.onThread(
-        asked.thenCompose(
-            listed ->
-                broker
-                    .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
-                    .thenCompose(
-                        ok -> bucket.call(Lane.SWEEPS, store -> request.apply(store, listed)))));
+        asked.thenCompose(listed ->
+            broker
+                .metadataBarrier(broker.deadlineAfter(BARRIER_MS))
+                .thenCompose(
+                    ok -> bucket.call(Lane.SWEEPS, store -> request.apply(store, listed)))));
   }
 
   /**
@@ -220,14 +214,13 @@ final class ObjectSweep {
   CompletableFuture<DiscardObjectsResponse> discard() {
     return inspector
         .inspect()
-        .thenCompose(
-            found ->
-                found.foreignCount() == 0
-                    ? CompletableFuture.completedFuture(DiscardObjectsResponse.getDefaultInstance())
-                    : afterBarrier(
-                        sources.now(),
-                        (store, listed) ->
-                            discard(store, bucket.references().readNow(store, listed), found)))
+        .thenCompose(found ->
+            found.foreignCount() == 0
+                ? CompletableFuture.completedFuture(DiscardObjectsResponse.getDefaultInstance())
+                : afterBarrier(
+                    sources.now(),
+                    (store, listed) ->
+                        discard(store, bucket.references().readNow(store, listed), found)))
         .whenComplete((response, thrown) -> noteManifest(oldMs()));
   }
 

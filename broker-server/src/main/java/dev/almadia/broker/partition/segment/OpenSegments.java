@@ -142,7 +142,7 @@ final class OpenSegments {
     List<Long> announced = work.partitions.segments().applied().takeAnnounced();
     if (!announced.isEmpty() && Features.isUsed(Feature.SEGMENTS, work.broker.image())) {
       announced.forEach(this::addIfGrown);
-      var unused = visit(announced.stream().map(replicas::get).filter(Objects::nonNull).toList());
+      var _ = visit(announced.stream().map(replicas::get).filter(Objects::nonNull).toList());
     }
     replicas.values().forEach(this::drain);
     afterDrain();
@@ -172,7 +172,7 @@ final class OpenSegments {
         task,
         (ok, thrown) -> {
           if (thrown != null) {
-            Throwable unused = work.causeOf(thrown);
+            Throwable _ = work.causeOf(thrown);
           }
         });
   }

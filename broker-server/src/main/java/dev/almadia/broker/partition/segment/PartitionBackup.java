@@ -150,24 +150,21 @@ final class PartitionBackup {
 
   /** Lists the folder, and checks the newest manifest. */
   private CompletableFuture<Inspection> inspect(boolean readsAllPages) {
-    return manifestTurns.run(
-        () -> {
-          int losses = bucket.markerLosses();
-          return inspector
-              .inspect()
-              .thenCompose(
-                  found -> {
-                    if (inspectedAfter < 0) {
-                      found.manifests().forEach(one -> sweep.noteManifest(one.writtenMs()));
-                    }
-                    return manifests.check(found, readsAllPages).thenApply(ok -> found);
-                  })
-              .thenApply(
-                  found -> {
-                    inspectedAfter = losses;
-                    return found;
-                  });
-        });
+    return manifestTurns.run(() -> {
+      int losses = bucket.markerLosses();
+      return inspector
+          .inspect()
+          .thenCompose(found -> {
+            if (inspectedAfter < 0) {
+              found.manifests().forEach(one -> sweep.noteManifest(one.writtenMs()));
+            }
+            return manifests.check(found, readsAllPages).thenApply(ok -> found);
+          })
+          .thenApply(found -> {
+            inspectedAfter = losses;
+            return found;
+          });
+    });
   }
 
   private CompletableFuture<Ok> describe() {
@@ -175,11 +172,10 @@ final class PartitionBackup {
     return manifests.isDue(list)
         ? manifests
             .write(list)
-            .thenApply(
-                ok -> {
-                  sweep.noteManifest(broker.wallMillis());
-                  return ok;
-                })
+            .thenApply(ok -> {
+              sweep.noteManifest(broker.wallMillis());
+              return ok;
+            })
         : CompletableFuture.completedFuture(Ok.OK);
   }
 
@@ -210,11 +206,10 @@ final class PartitionBackup {
     return (inspectedAfter < 0
             ? inspect(false).thenApply(found -> Ok.OK)
             : CompletableFuture.completedFuture(Ok.OK))
-        .thenCompose(
-            ok ->
-                manifests.isSaved()
-                    ? CompletableFuture.completedFuture(ok)
-                    : manifestTurns.run(this::describe))
+        .thenCompose(ok ->
+            manifests.isSaved()
+                ? CompletableFuture.completedFuture(ok)
+                : manifestTurns.run(this::describe))
         .thenCompose(ok -> work.objects.upload(partition, segment));
   }
 

@@ -141,11 +141,10 @@ final class Refills {
     private CompletableFuture<?> refill(Segment segment) {
       return copies
           .run(() -> copy(segment))
-          .thenCompose(
-              any ->
-                  isStoreDown || !lacks(segment)
-                      ? CompletableFuture.completedFuture(false)
-                      : downloads.run(() -> download(segment)));
+          .thenCompose(any ->
+              isStoreDown || !lacks(segment)
+                  ? CompletableFuture.completedFuture(false)
+                  : downloads.run(() -> download(segment)));
     }
 
     private CompletableFuture<?> copy(Segment segment) {
@@ -153,20 +152,17 @@ final class Refills {
       Iterator<Integer> left =
           (view == null ? List.<Integer>of() : SegmentCopies.sourcesOf(work, view, segment))
               .stream().filter(work.broker::isReachable).toList().iterator();
-      return work.repeat(
-          () ->
-              left.hasNext() && lacks(segment)
-                  ? builds
-                      .copy(partition, segment, left.next(), true)
-                      .handle(
-                          (held, thrown) -> {
-                            if (thrown != null) {
-                              LOG.debug(
-                                  "{} is not copied", segment.getName(), work.causeOf(thrown));
-                            }
-                            return thrown != null;
-                          })
-                  : CompletableFuture.completedFuture(false));
+      return work.repeat(() ->
+          left.hasNext() && lacks(segment)
+              ? builds
+                  .copy(partition, segment, left.next(), true)
+                  .handle((held, thrown) -> {
+                    if (thrown != null) {
+                      LOG.debug("{} is not copied", segment.getName(), work.causeOf(thrown));
+                    }
+                    return thrown != null;
+                  })
+              : CompletableFuture.completedFuture(false));
     }
 
     /** A failure is no loss, because a lagging follower still lists objects that were swept. */
@@ -176,15 +172,14 @@ final class Refills {
       }
       return builds
           .download(partition, segment)
-          .handle(
-              (held, thrown) -> {
-                if (thrown != null) {
-                  Throwable cause = work.causeOf(thrown);
-                  isStoreDown = cause instanceof BrokerException;
-                  problem = String.valueOf(cause.getMessage());
-                }
-                return thrown == null;
-              });
+          .handle((held, thrown) -> {
+            if (thrown != null) {
+              Throwable cause = work.causeOf(thrown);
+              isStoreDown = cause instanceof BrokerException;
+              problem = String.valueOf(cause.getMessage());
+            }
+            return thrown == null;
+          });
     }
   }
 }

@@ -71,10 +71,8 @@ final class ReturningFollowers {
 
   private Set<Integer> outsiders(GroupView view) {
     Set<Integer> outside = SegmentChanges.membersOf(view);
-    outside.removeIf(
-        replicaId ->
-            view.inSync().contains(replicaId)
-                || !work.broker.isReachable(ReplicaId.broker(replicaId)));
+    outside.removeIf(replicaId ->
+        view.inSync().contains(replicaId) || !work.broker.isReachable(ReplicaId.broker(replicaId)));
     return outside;
   }
 

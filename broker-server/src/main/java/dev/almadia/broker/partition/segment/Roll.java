@@ -115,13 +115,12 @@ final class Roll {
   /** Reads the rest of a range from the log, and ends the segment. */
   CompletableFuture<Segment> finish(String name, Range range) {
     return work.paced(() -> step(range))
-        .thenApply(
-            ok -> {
-              if (work.usesIndexChecksums()) {
-                writer.addIndexChecksum();
-              }
-              return withLosses(writer.finish().setName(name).setFirstOffset(firstOffset));
-            });
+        .thenApply(ok -> {
+          if (work.usesIndexChecksums()) {
+            writer.addIndexChecksum();
+          }
+          return withLosses(writer.finish().setName(name).setFirstOffset(firstOffset));
+        });
   }
 
   /**

@@ -186,17 +186,16 @@ final class SegmentBuilds {
     Segment last = inputs.get(inputs.size() - 1);
     return file.keep(
         work.unhurried(partition.raftGroupId(), step)
-            .thenApply(
-                ok ->
-                    writer
-                        .finish()
-                        .setName(name)
-                        .setFirstOffset(first.getFirstOffset())
-                        .setEndOffset(last.getEndOffset())
-                        .setFirstAppendMs(first.getFirstAppendMs())
-                        .setLastAppendMs(last.getLastAppendMs())
-                        .addAllLost(lossesOf(inputs))
-                        .build()));
+            .thenApply(ok ->
+                writer
+                    .finish()
+                    .setName(name)
+                    .setFirstOffset(first.getFirstOffset())
+                    .setEndOffset(last.getEndOffset())
+                    .setFirstAppendMs(first.getFirstAppendMs())
+                    .setLastAppendMs(last.getLastAppendMs())
+                    .addAllLost(lossesOf(inputs))
+                    .build()));
   }
 
   private static List<LostRange> lossesOf(List<Segment> segments) {
@@ -268,20 +267,18 @@ final class SegmentBuilds {
               .thenApply(ok -> file.bytes() < segment.getFileBytes());
         };
     return file.keep(
-        work.repeat(
-                () ->
-                    work.call(
-                            brokerId,
-                            BrokerServiceGrpc.getReadSegmentMethod(),
-                            request.setPosition(file.bytes()).build(),
-                            CALL_MS)
-                        .thenCompose(take))
-            .thenApply(
-                ok ->
-                    checked(
-                        file.bytes() == segment.getFileBytes()
-                            && (int) crc.getValue() == segment.getCrc32C(),
-                        segment)));
+        work.repeat(() ->
+                work.call(
+                        brokerId,
+                        BrokerServiceGrpc.getReadSegmentMethod(),
+                        request.setPosition(file.bytes()).build(),
+                        CALL_MS)
+                    .thenCompose(take))
+            .thenApply(ok ->
+                checked(
+                    file.bytes() == segment.getFileBytes()
+                        && (int) crc.getValue() == segment.getCrc32C(),
+                    segment)));
   }
 
   /** Copies a segment from the object store, at the rate for catching up. */
@@ -289,17 +286,15 @@ final class SegmentBuilds {
     NewFile file = new NewFile(work, partition, segment.getName(), "copy", false);
     CRC32C crc = new CRC32C();
     return file.keep(
-        work.repeat(
-                () ->
-                    work.objects
-                        .readPiece(partition.raftGroupId(), segment, file.bytes())
-                        .thenCompose(
-                            piece -> {
-                              file.write(ByteSlice.of(piece));
-                              crc.update(piece);
-                              return work.copies.spend(piece.length);
-                            })
-                        .thenApply(ok -> file.bytes() < segment.getFileBytes()))
+        work.repeat(() ->
+                work.objects
+                    .readPiece(partition.raftGroupId(), segment, file.bytes())
+                    .thenCompose(piece -> {
+                      file.write(ByteSlice.of(piece));
+                      crc.update(piece);
+                      return work.copies.spend(piece.length);
+                    })
+                    .thenApply(ok -> file.bytes() < segment.getFileBytes()))
             .thenApply(ok -> checked((int) crc.getValue() == segment.getCrc32C(), segment)));
   }
 
@@ -318,21 +313,18 @@ final class SegmentBuilds {
               return length;
             })
         .thenApply(ok -> checked((int) crc.getValue() == segment.getCrc32C(), segment))
-        .handle(
-            (intact, thrown) -> {
-              Throwable cause = thrown == null ? null : work.causeOf(thrown);
-              if (cause instanceof StoreException e
-                  && e.reason() == StoreException.Reason.INACCESSIBLE) {
-                throw e;
-              }
-              if (cause != null) {
-                partition
-                    .segments()
-                    .markDamaged(segment.getName(), String.valueOf(cause.getMessage()));
-              } else if (shelf.has(segment.getName())) {
-                shelf.add(segment.getName(), segment.getFileBytes());
-              }
-              return cause == null;
-            });
+        .handle((intact, thrown) -> {
+          Throwable cause = thrown == null ? null : work.causeOf(thrown);
+          if (cause instanceof StoreException e
+              && e.reason() == StoreException.Reason.INACCESSIBLE) {
+            throw e;
+          }
+          if (cause != null) {
+            partition.segments().markDamaged(segment.getName(), String.valueOf(cause.getMessage()));
+          } else if (shelf.has(segment.getName())) {
+            shelf.add(segment.getName(), segment.getFileBytes());
+          }
+          return cause == null;
+        });
   }
 }

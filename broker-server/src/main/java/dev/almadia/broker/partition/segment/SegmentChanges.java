@@ -169,14 +169,13 @@ final class SegmentChanges {
               .setBrokerId(work.broker.brokerId())
               .setRolled(isRolled);
       return ask(Sets.difference(membersOf(view()), prepared), request)
-          .thenApply(
-              responses -> {
-                responses.stream()
-                    .filter(PrepareSegmentResponse::getHeld)
-                    .forEach(response -> prepared.add(response.getReplicaId()));
-                return responses.stream()
-                    .anyMatch(response -> response.getPending() && !response.getHeld());
-              });
+          .thenApply(responses -> {
+            responses.stream()
+                .filter(PrepareSegmentResponse::getHeld)
+                .forEach(response -> prepared.add(response.getReplicaId()));
+            return responses.stream()
+                .anyMatch(response -> response.getPending() && !response.getHeld());
+          });
     }
 
     private CompletableFuture<Boolean> decide(boolean isPending) {
@@ -201,13 +200,12 @@ final class SegmentChanges {
         return abandon(outdated());
       }
       return work.onThread(partition.segments().propose(term, change, prepared))
-          .thenCompose(
-              outcome ->
-                  switch (outcome) {
-                    case APPLIED -> applied();
-                    case POSTPONED -> work.pause(RETRY_NANOS).thenApply(ok -> true);
-                    case OUTDATED -> throw outdated();
-                  });
+          .thenCompose(outcome ->
+              switch (outcome) {
+                case APPLIED -> applied();
+                case POSTPONED -> work.pause(RETRY_NANOS).thenApply(ok -> true);
+                case OUTDATED -> throw outdated();
+              });
     }
 
     private CompletableFuture<Boolean> applied() {

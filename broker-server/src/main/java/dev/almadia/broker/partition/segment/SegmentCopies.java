@@ -153,33 +153,32 @@ public final class SegmentCopies {
 
   /** Serves PrepareSegment. */
   public CompletableFuture<PrepareSegmentResponse> prepare(PrepareSegmentRequest request) {
-    return work.start(
-        () -> {
-          Partition partition = work.partitions.get(request.getGroupId());
-          GroupView view = partition.view();
-          if (view == null) {
-            return CompletableFuture.completedFuture(PrepareSegmentResponse.getDefaultInstance());
-          }
-          PrepareSegmentResponse.Builder response = stateOf(work, partition, view, request);
-          if (!request.hasSegment() || response.getHeld()) {
-            return CompletableFuture.completedFuture(response.build());
-          }
-          Segment segment = request.getSegment();
-          if (segment.getUploaded() && !refills.wants(partition, segment)) {
-            return CompletableFuture.completedFuture(response.build());
-          }
-          Preparation job = preparing.get(partition.raftGroupId());
-          if ((job == null || job.isHeld.isDone())
-              && !segment.getName().equals(repairing.get(partition.raftGroupId()))) {
-            job =
-                new Preparation(
-                    segment.getName(),
-                    awaitRange(partition, request)
-                        .thenCompose(ok -> preparations.run(() -> make(partition, request))));
-            preparing.put(partition.raftGroupId(), job);
-          }
-          return answer(response, partition.segments().shelf(), segment, job);
-        });
+    return work.start(() -> {
+      Partition partition = work.partitions.get(request.getGroupId());
+      GroupView view = partition.view();
+      if (view == null) {
+        return CompletableFuture.completedFuture(PrepareSegmentResponse.getDefaultInstance());
+      }
+      PrepareSegmentResponse.Builder response = stateOf(work, partition, view, request);
+      if (!request.hasSegment() || response.getHeld()) {
+        return CompletableFuture.completedFuture(response.build());
+      }
+      Segment segment = request.getSegment();
+      if (segment.getUploaded() && !refills.wants(partition, segment)) {
+        return CompletableFuture.completedFuture(response.build());
+      }
+      Preparation job = preparing.get(partition.raftGroupId());
+      if ((job == null || job.isHeld.isDone())
+          && !segment.getName().equals(repairing.get(partition.raftGroupId()))) {
+        job =
+            new Preparation(
+                segment.getName(),
+                awaitRange(partition, request)
+                    .thenCompose(ok -> preparations.run(() -> make(partition, request))));
+        preparing.put(partition.raftGroupId(), job);
+      }
+      return answer(response, partition.segments().shelf(), segment, job);
+    });
   }
 
   private boolean isInWork(Partition partition, Segment segment) {
@@ -225,12 +224,11 @@ public final class SegmentCopies {
     }
     return CompletableFuture.anyOf(
             job.isHeld, work.pause(TimeUnit.MILLISECONDS.toNanos(PREPARE_WAIT_MS)))
-        .thenApply(
-            any ->
-                response
-                    .setHeld(shelf.holds(segment))
-                    .setPending(!job.isHeld.isDone() || !job.name.equals(segment.getName()))
-                    .build());
+        .thenApply(any ->
+            response
+                .setHeld(shelf.holds(segment))
+                .setPending(!job.isHeld.isDone() || !job.name.equals(segment.getName()))
+                .build());
   }
 
   /**
@@ -261,19 +259,17 @@ public final class SegmentCopies {
         request.getRolled()
             ? builds
                 .rollLike(partition, segment)
-                .exceptionallyCompose(
-                    thrown -> {
-                      LOG.debug("segment {} is copied", segment.getName(), work.causeOf(thrown));
-                      return copy.get();
-                    })
+                .exceptionallyCompose(thrown -> {
+                  LOG.debug("segment {} is copied", segment.getName(), work.causeOf(thrown));
+                  return copy.get();
+                })
             : copy.get();
-    return made.handle(
-        (held, thrown) -> {
-          if (thrown != null) {
-            LOG.debug("segment {} is not prepared", segment.getName(), work.causeOf(thrown));
-          }
-          return thrown == null;
-        });
+    return made.handle((held, thrown) -> {
+      if (thrown != null) {
+        LOG.debug("segment {} is not prepared", segment.getName(), work.causeOf(thrown));
+      }
+      return thrown == null;
+    });
   }
 
   /** Serves ConfirmObject. */
@@ -310,31 +306,27 @@ public final class SegmentCopies {
               }
               return builds
                   .check(partition, segment)
-                  .thenApply(
-                      isIntact -> {
-                        if (!isIntact
-                            && !partition.segments().list().current(segment).getUploaded()
-                            && response.getProblem().isEmpty()
-                            && partition.segments().list().contains(segment)) {
-                          response.setProblem(
-                              "the segment with offsets "
-                                  + segment.getFirstOffset()
-                                  + " to "
-                                  + (segment.getEndOffset() - 1)
-                                  + " is missing or has a wrong checksum");
-                        }
-                        return true;
-                      });
+                  .thenApply(isIntact -> {
+                    if (!isIntact
+                        && !partition.segments().list().current(segment).getUploaded()
+                        && response.getProblem().isEmpty()
+                        && partition.segments().list().contains(segment)) {
+                      response.setProblem(
+                          "the segment with offsets "
+                              + segment.getFirstOffset()
+                              + " to "
+                              + (segment.getEndOffset() - 1)
+                              + " is missing or has a wrong checksum");
+                    }
+                    return true;
+                  });
             })
-        .thenCompose(
-            ok ->
-                request.getListsObjects()
-                    ? ObjectCheck.run(work, partition, request.getReadsObjects())
-                    : CompletableFuture.completedFuture(""))
-        .thenApply(
-            problem ->
-                (response.getProblem().isEmpty() ? response.setProblem(problem) : response)
-                    .build());
+        .thenCompose(ok ->
+            request.getListsObjects()
+                ? ObjectCheck.run(work, partition, request.getReadsObjects())
+                : CompletableFuture.completedFuture(""))
+        .thenApply(problem ->
+            (response.getProblem().isEmpty() ? response.setProblem(problem) : response).build());
   }
 
   /**
@@ -456,25 +448,23 @@ public final class SegmentCopies {
     Set<Integer> lacking = new HashSet<>();
     List<Integer> reachable = sources.stream().filter(broker::isReachable).toList();
     Iterator<Integer> left = reachable.iterator();
-    return work.repeat(
-        () -> {
-          if (lacking.size() == reachable.size()) {
-            return mend(partition, segment, reachable.size() == sources.size());
-          }
-          if (!left.hasNext()) {
-            return CompletableFuture.completedFuture(false);
-          }
-          int source = left.next();
-          return builds
-              .copy(partition, segment, source, true)
-              .handle(
-                  (held, thrown) -> {
-                    if (thrown != null && lacks(partition, segment, source, work.causeOf(thrown))) {
-                      lacking.add(source);
-                    }
-                    return thrown != null;
-                  });
-        });
+    return work.repeat(() -> {
+      if (lacking.size() == reachable.size()) {
+        return mend(partition, segment, reachable.size() == sources.size());
+      }
+      if (!left.hasNext()) {
+        return CompletableFuture.completedFuture(false);
+      }
+      int source = left.next();
+      return builds
+          .copy(partition, segment, source, true)
+          .handle((held, thrown) -> {
+            if (thrown != null && lacks(partition, segment, source, work.causeOf(thrown))) {
+              lacking.add(source);
+            }
+            return thrown != null;
+          });
+    });
   }
 
   /** Tries to assemble a segment that no member has whole, and marks it as lost if that fails. */
@@ -482,18 +472,17 @@ public final class SegmentCopies {
       Partition partition, Segment segment, boolean haveAllAnswered) {
     SegmentShelf shelf = partition.segments().shelf();
     return work.start(() -> mends.mend(partition, segment))
-        .handle(
-            (ok, thrown) -> {
-              Throwable cause = thrown == null ? null : work.causeOf(thrown);
-              if (cause != null) {
-                LOG.debug("segment {} is not put together", segment.getName(), cause);
-              }
-              boolean mayPass = cause instanceof BrokerException e && Retryable.is(e.error());
-              if (haveAllAnswered && !mayPass && !shelf.holds(segment)) {
-                shelf.markLost(segment);
-              }
-              return false;
-            });
+        .handle((ok, thrown) -> {
+          Throwable cause = thrown == null ? null : work.causeOf(thrown);
+          if (cause != null) {
+            LOG.debug("segment {} is not put together", segment.getName(), cause);
+          }
+          boolean mayPass = cause instanceof BrokerException e && Retryable.is(e.error());
+          if (haveAllAnswered && !mayPass && !shelf.holds(segment)) {
+            shelf.markLost(segment);
+          }
+          return false;
+        });
   }
 
   /**

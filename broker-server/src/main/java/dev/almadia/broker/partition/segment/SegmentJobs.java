@@ -96,7 +96,7 @@ public final class SegmentJobs implements AutoCloseable {
     Metric.BACKUP_AGE.read(broker.meters(), this, jobs -> jobs.backupAgeMs / 1e3);
     for (Metric counted :
         List.of(Metric.SEGMENT_FAILURES, Metric.COMPACTION_PASSES, Metric.COMPACTION_RECORDS)) {
-      var unused = counted.counter(broker.meters());
+      var _ = counted.counter(broker.meters());
     }
   }
 
@@ -126,13 +126,12 @@ public final class SegmentJobs implements AutoCloseable {
 
   /** Compacts a partition that this broker leads, up to a confirmed view's end. */
   public CompletableFuture<CompactPartitionResponse> compact(GroupView view) {
-    return work.start(
-        () -> {
-          Duty duty = duties.find(view.groupId());
-          return duty == null
-              ? Async.refused(LeaderReads.noLeader(broker, view.groupId()))
-              : duty.led.compact(work.partitions.get(view.groupId()).stableEnd(view));
-        });
+    return work.start(() -> {
+      Duty duty = duties.find(view.groupId());
+      return duty == null
+          ? Async.refused(LeaderReads.noLeader(broker, view.groupId()))
+          : duty.led.compact(work.partitions.get(view.groupId()).stableEnd(view));
+    });
   }
 
   /** As {@link LedPartition#runAlone}, if this broker leads. Thread of the segments only. */
@@ -146,28 +145,25 @@ public final class SegmentJobs implements AutoCloseable {
 
   /** Serves CheckSegments. When objects are read, a leader also checks and repairs its manifest. */
   public CompletableFuture<CheckSegmentsResponse> check(CheckSegmentsRequest request) {
-    return work.start(
-        () -> {
-          Duty duty = request.getReadsObjects() ? duties.find(request.getGroupId()) : null;
-          return copies
-              .check(request)
-              .thenCompose(
-                  response ->
-                      duty == null
-                          ? CompletableFuture.completedFuture(response)
-                          : duty.led.backup.verify().thenApply(ok -> response));
-        });
+    return work.start(() -> {
+      Duty duty = request.getReadsObjects() ? duties.find(request.getGroupId()) : null;
+      return copies
+          .check(request)
+          .thenCompose(response ->
+              duty == null
+                  ? CompletableFuture.completedFuture(response)
+                  : duty.led.backup.verify().thenApply(ok -> response));
+    });
   }
 
   /** Serves DiscardObjects. */
   public CompletableFuture<DiscardObjectsResponse> discard(DiscardObjectsRequest request) {
-    return work.start(
-        () -> {
-          Duty duty = duties.find(request.getGroupId());
-          return duty == null
-              ? Async.refused(LeaderReads.noLeader(broker, request.getGroupId()))
-              : duty.led.backup.discard();
-        });
+    return work.start(() -> {
+      Duty duty = duties.find(request.getGroupId());
+      return duty == null
+          ? Async.refused(LeaderReads.noLeader(broker, request.getGroupId()))
+          : duty.led.backup.discard();
+    });
   }
 
   /** The queues for a job that reads or replaces a partition's segments. */

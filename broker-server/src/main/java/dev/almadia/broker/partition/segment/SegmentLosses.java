@@ -83,10 +83,9 @@ public final class SegmentLosses {
 
   private static boolean isPlanned(DamagedRange range, List<DamagedRange> planned) {
     return planned.stream()
-        .anyMatch(
-            one ->
-                one.getFromOffset() <= range.getFromOffset()
-                    && range.getToOffset() <= one.getToOffset());
+        .anyMatch(one ->
+            one.getFromOffset() <= range.getFromOffset()
+                && range.getToOffset() <= one.getToOffset());
   }
 
   private CompletableFuture<Ok> replace(
@@ -97,13 +96,12 @@ public final class SegmentLosses {
     BooleanSupplier isWanted = () -> damagedOf(segments).contains(segment);
     return setAsideEverywhere(copies)
         .thenCompose(ok -> mends.write(copies, changes.newName(segment.getFirstOffset()), found))
-        .thenCompose(
-            made -> {
-              if (!isWanted.getAsBoolean()) {
-                throw SegmentChanges.outdated();
-              }
-              return changes.commit(SegmentChange.newBuilder().setSegment(made), false, isWanted);
-            });
+        .thenCompose(made -> {
+          if (!isWanted.getAsBoolean()) {
+            throw SegmentChanges.outdated();
+          }
+          return changes.commit(SegmentChange.newBuilder().setSegment(made), false, isWanted);
+        });
   }
 
   /** Has every replica keep its old file, whose read errors may turn out to be temporary. */
@@ -117,34 +115,31 @@ public final class SegmentLosses {
     calls.add(setAside(request));
     copies
         .others()
-        .forEach(
-            brokerId ->
-                calls.add(
-                    work.call(
-                        brokerId, LossServiceGrpc.getSetSegmentAsideMethod(), request, CALL_MS)));
+        .forEach(brokerId ->
+            calls.add(
+                work.call(brokerId, LossServiceGrpc.getSetSegmentAsideMethod(), request, CALL_MS)));
     return work.onThread(Async.all(calls));
   }
 
   /** Serves SetSegmentAside. */
   public CompletableFuture<SetSegmentAsideResponse> setAside(SetSegmentAsideRequest request) {
-    return work.start(
-        () -> {
-          try {
-            work.partitions.segments().files().setAside(request.getGroupId(), request.getSegment());
-            return CompletableFuture.completedFuture(SetSegmentAsideResponse.getDefaultInstance());
-          } catch (StoreException e) {
-            return Async.refused(
-                BrokerError.of(
-                    ErrorReason.ERROR_REASON_DATA_CORRUPTION,
-                    "Broker "
-                        + work.broker.brokerId()
-                        + " "
-                        + e.getMessage()
-                        + "; move that file away, and plan again",
-                    "broker_id",
-                    work.broker.brokerId()));
-          }
-        });
+    return work.start(() -> {
+      try {
+        work.partitions.segments().files().setAside(request.getGroupId(), request.getSegment());
+        return CompletableFuture.completedFuture(SetSegmentAsideResponse.getDefaultInstance());
+      } catch (StoreException e) {
+        return Async.refused(
+            BrokerError.of(
+                ErrorReason.ERROR_REASON_DATA_CORRUPTION,
+                "Broker "
+                    + work.broker.brokerId()
+                    + " "
+                    + e.getMessage()
+                    + "; move that file away, and plan again",
+                "broker_id",
+                work.broker.brokerId()));
+      }
+    });
   }
 
   private static List<Segment> damagedOf(PartitionSegments segments) {
@@ -156,16 +151,14 @@ public final class SegmentLosses {
 
   private CompletableFuture<Ok> forEachLost(Partition partition, Step step) {
     Iterator<Segment> left = damagedOf(partition.segments()).iterator();
-    return work.repeat(
-            () ->
-                left.hasNext()
-                    ? visit(partition, left.next(), step)
-                    : CompletableFuture.completedFuture(false))
-        .exceptionallyCompose(
-            thrown ->
-                Statuses.unwrap(thrown) instanceof StoreException e
-                    ? Async.refused(partition.errorOf(e))
-                    : CompletableFuture.failedFuture(thrown));
+    return work.repeat(() ->
+            left.hasNext()
+                ? visit(partition, left.next(), step)
+                : CompletableFuture.completedFuture(false))
+        .exceptionallyCompose(thrown ->
+            Statuses.unwrap(thrown) instanceof StoreException e
+                ? Async.refused(partition.errorOf(e))
+                : CompletableFuture.failedFuture(thrown));
   }
 
   private CompletableFuture<Boolean> visit(Partition partition, Segment segment, Step step) {
@@ -176,11 +169,10 @@ public final class SegmentLosses {
     var copies = new SegmentMends.Copies(partition, segment, mends.othersOf(partition));
     return mends
         .survey(copies)
-        .thenCompose(
-            found ->
-                found.isOriginal()
-                    ? CompletableFuture.completedFuture(true)
-                    : step.run(copies, found).thenApply(done -> true));
+        .thenCompose(found ->
+            found.isOriginal()
+                ? CompletableFuture.completedFuture(true)
+                : step.run(copies, found).thenApply(done -> true));
   }
 
   /** The offsets that a salvage loses. The range is empty if only the file's checksum is lost. */
@@ -190,10 +182,9 @@ public final class SegmentLosses {
             ? List.of(LostRanges.of(segment.getFirstOffset(), segment.getFirstOffset(), 0))
             : found.unreadable();
     return ranges.stream()
-        .map(
-            range ->
-                LostRanges.asDamage(
-                    range, "no copy of the file " + segment.getName() + ".segment is intact there"))
+        .map(range ->
+            LostRanges.asDamage(
+                range, "no copy of the file " + segment.getName() + ".segment is intact there"))
         .toList();
   }
 }

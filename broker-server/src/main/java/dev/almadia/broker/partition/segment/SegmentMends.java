@@ -64,32 +64,28 @@ final class SegmentMends {
     Copies copies = new Copies(partition, segment, others);
     SegmentShelf shelf = partition.segments().shelf();
     return survey(copies)
-        .thenCompose(
-            found -> {
-              SegmentSalvage.Result known = shelf.standIn(segment);
-              if (found.isOriginal()) {
-                return write(copies, segment.getName(), found)
-                    .thenAccept(
-                        made ->
-                            LOG.info(
-                                "segment {} of Raft group {} is put together from damaged copies",
-                                segment.getName(),
-                                partition.raftGroupId()));
-              }
-              if (found.segment().getRecords()
-                  <= (known == null ? 0 : known.segment().getRecords())) {
-                return CompletableFuture.allOf();
-              }
-              // The stand-in gets a stamp that no list has, so it is garbage once the shelf forgets
-              // it.
-              String name =
-                  SegmentList.EMPTY.newName(0, work.broker.random(Integer.MAX_VALUE), Lineage.NONE);
-              return write(copies, name, found)
-                  .thenAccept(
-                      made ->
-                          shelf.setStandIn(
-                              segment, new SegmentSalvage.Result(made, found.unreadable(), false)));
-            })
+        .thenCompose(found -> {
+          SegmentSalvage.Result known = shelf.standIn(segment);
+          if (found.isOriginal()) {
+            return write(copies, segment.getName(), found)
+                .thenAccept(made ->
+                    LOG.info(
+                        "segment {} of Raft group {} is put together from damaged copies",
+                        segment.getName(),
+                        partition.raftGroupId()));
+          }
+          if (found.segment().getRecords() <= (known == null ? 0 : known.segment().getRecords())) {
+            return CompletableFuture.allOf();
+          }
+          // The stand-in gets a stamp that no list has, so it is garbage once the shelf forgets
+          // it.
+          String name =
+              SegmentList.EMPTY.newName(0, work.broker.random(Integer.MAX_VALUE), Lineage.NONE);
+          return write(copies, name, found)
+              .thenAccept(made ->
+                  shelf.setStandIn(
+                      segment, new SegmentSalvage.Result(made, found.unreadable(), false)));
+        })
         .thenApply(done -> Ok.OK);
   }
 
@@ -108,17 +104,16 @@ final class SegmentMends {
         name,
         file ->
             salvage(copies, name, file)
-                .thenApply(
-                    made -> {
-                      if (made.segment().getCrc32C() != surveyed.segment().getCrc32C()) {
-                        throw new StoreException(
-                            StoreException.Reason.IO,
-                            "the copies of segment "
-                                + copies.segment.getName()
-                                + " read differently each time");
-                      }
-                      return made.segment();
-                    }));
+                .thenApply(made -> {
+                  if (made.segment().getCrc32C() != surveyed.segment().getCrc32C()) {
+                    throw new StoreException(
+                        StoreException.Reason.IO,
+                        "the copies of segment "
+                            + copies.segment.getName()
+                            + " read differently each time");
+                  }
+                  return made.segment();
+                }));
   }
 
   private CompletableFuture<SegmentSalvage.Result> salvage(
@@ -140,17 +135,14 @@ final class SegmentMends {
   private CompletableFuture<Boolean> step(SegmentSalvage salvage, Iterator<DamagedCopy> left) {
     SegmentSalvage.Part part = Objects.requireNonNull(salvage.wanted());
     List<byte[]> versions = new ArrayList<>();
-    return work.repeat(
-            () ->
-                left.next()
-                    .addTo(versions, part)
-                    .thenApply(
-                        added -> left.hasNext() && versions.stream().noneMatch(part::isIntact)))
-        .thenCompose(
-            ok -> {
-              salvage.take(versions);
-              return work.steps.spend((long) part.length() * versions.size());
-            })
+    return work.repeat(() ->
+            left.next()
+                .addTo(versions, part)
+                .thenApply(added -> left.hasNext() && versions.stream().noneMatch(part::isIntact)))
+        .thenCompose(ok -> {
+          salvage.take(versions);
+          return work.steps.spend((long) part.length() * versions.size());
+        })
         .thenApply(ok -> salvage.wanted() != null);
   }
 }

@@ -69,16 +69,14 @@ final class SegmentObjects {
   CompletableFuture<Ok> upload(Partition partition, Segment segment) {
     return upload(partition.raftGroupId(), segment)
         .whenComplete(
-            Cleanup.of(
-                (ok, thrown) -> {
-                  if (thrown != null && isOfContent(thrown)) {
-                    partition
-                        .segments()
-                        .markDamaged(
-                            segment.getName(),
-                            String.valueOf(Statuses.unwrap(thrown).getMessage()));
-                  }
-                }));
+            Cleanup.of((ok, thrown) -> {
+              if (thrown != null && isOfContent(thrown)) {
+                partition
+                    .segments()
+                    .markDamaged(
+                        segment.getName(), String.valueOf(Statuses.unwrap(thrown).getMessage()));
+              }
+            }));
   }
 
   /** Whether a request has failed because a file or an object is missing or damaged. */
@@ -128,13 +126,12 @@ final class SegmentObjects {
     seen.remove(key);
     CompletableFuture<Boolean> isIntact =
         noting(partition, segment, bucket.run(Lane.CHECKS, store -> readWhole(store, key, segment)))
-            .whenComplete(
-                (intact, thrown) -> {
-                  var unused = reading.remove(read);
-                  if (Boolean.TRUE.equals(intact)) {
-                    partition.segments().lostObjects().remove(segment);
-                  }
-                });
+            .whenComplete((intact, thrown) -> {
+              var _ = reading.remove(read);
+              if (Boolean.TRUE.equals(intact)) {
+                partition.segments().lostObjects().remove(segment);
+              }
+            });
     reading.put(read, isIntact);
     return isIntact;
   }
@@ -146,9 +143,8 @@ final class SegmentObjects {
   CompletableFuture<Boolean> scrub(Partition partition, Segment segment) {
     String key = bucket.keys().objectOf(partition.raftGroupId(), segment);
     return work.onThread(bucket.callUnchecked(Lane.CHECKS, store -> isIntact(store, key, segment)))
-        .thenCompose(
-            isIntact ->
-                isIntact ? CompletableFuture.completedFuture(true) : check(partition, segment));
+        .thenCompose(isIntact ->
+            isIntact ? CompletableFuture.completedFuture(true) : check(partition, segment));
   }
 
   /**
@@ -162,13 +158,12 @@ final class SegmentObjects {
       return CompletableFuture.completedFuture(true);
     }
     return check(partition, segment)
-        .thenApply(
-            isIntact -> {
-              if (isIntact) {
-                seen.putIfAbsent(key, work.broker.deadlineAfter(work.limits.retryMs()));
-              }
-              return isIntact;
-            });
+        .thenApply(isIntact -> {
+          if (isIntact) {
+            seen.putIfAbsent(key, work.broker.deadlineAfter(work.limits.retryMs()));
+          }
+          return isIntact;
+        });
   }
 
   /** Reads the next piece of an object. The caller checks the checksum of the whole. */
@@ -195,19 +190,18 @@ final class SegmentObjects {
   private CompletableFuture<Boolean> noting(
       Partition partition, Segment segment, CompletableFuture<Ok> request) {
     return work.onThread(request)
-        .handle(
-            (ok, thrown) -> {
-              if (thrown != null && !isOfContent(thrown)) {
-                throw new CompletionException(Statuses.unwrap(thrown));
-              }
-              if (thrown != null) {
-                partition
-                    .segments()
-                    .lostObjects()
-                    .add(segment, String.valueOf(Statuses.unwrap(thrown).getMessage()));
-              }
-              return thrown == null;
-            });
+        .handle((ok, thrown) -> {
+          if (thrown != null && !isOfContent(thrown)) {
+            throw new CompletionException(Statuses.unwrap(thrown));
+          }
+          if (thrown != null) {
+            partition
+                .segments()
+                .lostObjects()
+                .add(segment, String.valueOf(Statuses.unwrap(thrown).getMessage()));
+          }
+          return thrown == null;
+        });
   }
 
   private static boolean isIntact(ObjectStore store, String key, Segment segment) {

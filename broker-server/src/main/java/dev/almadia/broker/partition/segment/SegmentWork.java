@@ -127,7 +127,7 @@ public final class SegmentWork implements Executor {
 
   void after(long nanos, Runnable step) {
     try {
-      Future<?> unused = thread.schedule(step, nanos, TimeUnit.NANOSECONDS);
+      Future<?> _ = thread.schedule(step, nanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("the broker ends", e);
     }
@@ -174,11 +174,10 @@ public final class SegmentWork implements Executor {
    * Repeats a step at the broker's rate. It returns the bytes that it handled; 0 when it is done.
    */
   CompletableFuture<Ok> paced(LongSupplier step) {
-    return repeat(
-        () -> {
-          long bytes = step.getAsLong();
-          return steps.spend(bytes).thenApply(ok -> bytes > 0);
-        });
+    return repeat(() -> {
+      long bytes = step.getAsLong();
+      return steps.spend(bytes).thenApply(ok -> bytes > 0);
+    });
   }
 
   /**
@@ -186,19 +185,18 @@ public final class SegmentWork implements Executor {
    * writers. A step that waits for the object store is repeated.
    */
   CompletableFuture<Ok> unhurried(long raftGroupId, LongSupplier step) {
-    return repeat(
-        () -> {
-          long bytes;
-          try {
-            bytes = step.getAsLong();
-          } catch (NotLoaded e) {
-            return onThread(e.loaded()).thenApply(loaded -> true);
-          }
-          CompletableFuture<Ok> paid = steps.spend(bytes);
-          return yieldingGroups.contains(raftGroupId)
-              ? paid.thenCombine(yielding.spend(bytes), (one, other) -> bytes > 0)
-              : paid.thenApply(ok -> bytes > 0);
-        });
+    return repeat(() -> {
+      long bytes;
+      try {
+        bytes = step.getAsLong();
+      } catch (NotLoaded e) {
+        return onThread(e.loaded()).thenApply(loaded -> true);
+      }
+      CompletableFuture<Ok> paid = steps.spend(bytes);
+      return yieldingGroups.contains(raftGroupId)
+          ? paid.thenCombine(yielding.spend(bytes), (one, other) -> bytes > 0)
+          : paid.thenApply(ok -> bytes > 0);
+    });
   }
 
   void setYielding(long raftGroupId, boolean on) {

@@ -52,10 +52,9 @@ public final class Backups {
   public static List<String> clusters(ObjectStore store) {
     return foldersIn(store, "")
         .filter(ObjectKeys::isClusterId)
-        .filter(
-            name ->
-                !Documents.list(store, new ObjectKeys(name).catalogs()).isEmpty()
-                    || !folders(store, new ObjectKeys(name)).isEmpty())
+        .filter(name ->
+            !Documents.list(store, new ObjectKeys(name).catalogs()).isEmpty()
+                || !folders(store, new ObjectKeys(name)).isEmpty())
         .limit(NAMED_MAX)
         .toList();
   }

@@ -168,14 +168,13 @@ public final class Bucket {
   public <T> CompletableFuture<T> callUnchecked(Lane lane, Function<ObjectStore, T> request) {
     return requests
         .submit(lane, store -> request.apply(new CountedStore(store, broker.meters())))
-        .handle(
-            (result, thrown) -> {
-              if (thrown != null) {
-                throw translated(Statuses.unwrap(thrown));
-              }
-              problem = lacksMarker ? problem : "";
-              return result;
-            });
+        .handle((result, thrown) -> {
+          if (thrown != null) {
+            throw translated(Statuses.unwrap(thrown));
+          }
+          problem = lacksMarker ? problem : "";
+          return result;
+        });
   }
 
   private RuntimeException translated(Throwable cause) {

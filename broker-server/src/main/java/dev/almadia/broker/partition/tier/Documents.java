@@ -62,17 +62,16 @@ public final class Documents {
               : item.name();
       names.add(name);
       if (ObjectKeys.isNumbered(name)) {
-        copies.computeIfAbsent(name, unused -> new ArrayList<>()).add(item);
+        copies.computeIfAbsent(name, _ -> new ArrayList<>()).add(item);
       }
     }
     return copies.entrySet().stream()
-        .map(
-            one ->
-                new Document(
-                    folder,
-                    one.getKey(),
-                    one.getValue(),
-                    names.contains(one.getKey() + ObjectKeys.NOTE)))
+        .map(one ->
+            new Document(
+                folder,
+                one.getKey(),
+                one.getValue(),
+                names.contains(one.getKey() + ObjectKeys.NOTE)))
         .sorted(Comparator.comparing(Document::name, ObjectKeys.BY_AGE))
         .toList();
   }

@@ -107,15 +107,14 @@ public final class ManifestPages {
   public static Set<String> stored(
       ObjectStore store, List<Document> listed, Predicate<PageName> isRead) {
     return listed.stream()
-        .filter(
-            page -> {
-              PageName name = PageName.parse(page.name());
-              return name != null
-                  && page.copies().stream().filter(copy -> copy.bytes() == name.bytes()).count()
-                      == Documents.COPIES
-                  && (!isRead.test(name)
-                      || Documents.intactCopies(store, page).size() == Documents.COPIES);
-            })
+        .filter(page -> {
+          PageName name = PageName.parse(page.name());
+          return name != null
+              && page.copies().stream().filter(copy -> copy.bytes() == name.bytes()).count()
+                  == Documents.COPIES
+              && (!isRead.test(name)
+                  || Documents.intactCopies(store, page).size() == Documents.COPIES);
+        })
         .map(Document::name)
         .collect(Collectors.toSet());
   }

@@ -141,7 +141,7 @@ final class PartitionFolder {
   private Map<String, Item> listing(String folder) {
     return listings.computeIfAbsent(
         folder,
-        unused -> {
+        _ -> {
           Map<String, Item> items = new LinkedHashMap<>();
           store.list(folder).forEach(item -> items.put(folder + item.name(), item));
           return items;

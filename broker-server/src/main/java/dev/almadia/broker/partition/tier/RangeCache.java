@@ -124,7 +124,7 @@ public final class RangeCache {
     CompletableFuture<Boolean> isInTime = new CompletableFuture<>();
     Runnable giveUp =
         () -> {
-          boolean unused =
+          boolean _ =
               heardNanos - readStartNanos > 0
                   ? isInTime.complete(false)
                   : isInTime.completeExceptionally(bucket.error(SILENT));

@@ -303,12 +303,11 @@ public final class SavedCluster {
         .flatMap(List::stream)
         .forEach(one -> writes.merge(one.getNumber(), one.getLastWriteMs(), Math::max));
     return writes.entrySet().stream()
-        .map(
-            one ->
-                StoreHistory.newBuilder()
-                    .setNumber(one.getKey())
-                    .setLastWriteMs(one.getValue())
-                    .build())
+        .map(one ->
+            StoreHistory.newBuilder()
+                .setNumber(one.getKey())
+                .setLastWriteMs(one.getValue())
+                .build())
         .toList();
   }
 

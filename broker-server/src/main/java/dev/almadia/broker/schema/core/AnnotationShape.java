@@ -22,7 +22,8 @@ record AnnotationShape(String name, JsonElement shape) {
       """
       [{name:'', doc:'', type:'', expr:'', onSuccess:'', onFailure:'', tags:[''], params:{'*':''},
         kind:'TRANSFORM, CONDITION', mode:'WRITEREAD, WRITE, READ, UPGRADE, DOWNGRADE, UPDOWN',
-        disabled:'false, true'}]""";
+        disabled:'false, true'}]\
+      """;
 
   static final AnnotationShape METADATA =
       new AnnotationShape(

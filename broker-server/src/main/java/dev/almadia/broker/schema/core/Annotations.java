@@ -132,10 +132,9 @@ record Annotations(String metadata, String rules) {
   static boolean hasProperties(String metadata, Map<String, String> wanted) {
     JsonObject properties = propertiesOf(metadata);
     return wanted.entrySet().stream()
-        .allMatch(
-            one ->
-                properties.get(one.getKey()) instanceof JsonPrimitive value
-                    && value.getAsString().equals(one.getValue()));
+        .allMatch(one ->
+            properties.get(one.getKey()) instanceof JsonPrimitive value
+                && value.getAsString().equals(one.getValue()));
   }
 
   private static JsonObject propertiesOf(String metadata) {
@@ -155,12 +154,11 @@ record Annotations(String metadata, String rules) {
     if (element instanceof JsonObject object) {
       JsonObject copy = new JsonObject();
       new TreeMap<>(object.asMap())
-          .forEach(
-              (key, value) -> {
-                if (!value.isJsonNull()) {
-                  copy.add(key, sorted(value));
-                }
-              });
+          .forEach((key, value) -> {
+            if (!value.isJsonNull()) {
+              copy.add(key, sorted(value));
+            }
+          });
       return copy;
     }
     return element;

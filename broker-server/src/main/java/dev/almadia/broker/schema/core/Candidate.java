@@ -40,15 +40,13 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
     if (parsed.isRefused() && !validates(registry, cache, name)) {
       parsed = of(registry, cache, schema, Strictness.EXISTING, false);
     }
-    return parsed.then(
-        candidate -> {
-          Annotations sent = Annotations.of(candidate.stored());
-          return sent.check()
-              .then(ok -> RuleSets.completed(sent.rules()))
-              .map(rules -> new Annotations(sent.metadata(), rules))
-              .map(
-                  own -> candidate.with(subject == null ? own : own.inheriting(registry, subject)));
-        });
+    return parsed.then(candidate -> {
+      Annotations sent = Annotations.of(candidate.stored());
+      return sent.check()
+          .then(ok -> RuleSets.completed(sent.rules()))
+          .map(rules -> new Annotations(sent.metadata(), rules))
+          .map(own -> candidate.with(subject == null ? own : own.inheriting(registry, subject)));
+    });
   }
 
   /** A subject whose latest version fails the validation could otherwise not evolve. */
@@ -103,16 +101,15 @@ record Candidate(StoredSchema stored, ParsedSchema parsed) {
         .then(ok -> checkBounds(References.closure(registry, row.getReferenceIdsList())))
         .then(ok -> cache.withReferences(registry, row.getReferenceIdsList()))
         .then(used -> parse(schema.getText(), row, used, strictness))
-        .map(
-            parsed -> {
-              List<StoredSchema> targets =
-                  row.getReferenceIdsList().stream().map(registry::existing).toList();
-              row.setText(ByteString.copyFromUtf8(parsed.text()))
-                  .setIdentity(Identities.ofContent(parsed, row.getReferencesList(), targets))
-                  .setNumbering(parsed.numbering())
-                  .setLookupIdentity(parsed.lookupIdentity());
-              return new Candidate(row.build(), parsed);
-            });
+        .map(parsed -> {
+          List<StoredSchema> targets =
+              row.getReferenceIdsList().stream().map(registry::existing).toList();
+          row.setText(ByteString.copyFromUtf8(parsed.text()))
+              .setIdentity(Identities.ofContent(parsed, row.getReferencesList(), targets))
+              .setNumbering(parsed.numbering())
+              .setLookupIdentity(parsed.lookupIdentity());
+          return new Candidate(row.build(), parsed);
+        });
   }
 
   private static Decision<Ok> resolve(

@@ -14,6 +14,7 @@ import dev.almadia.v1.CompatibilityPolicy;
 import dev.almadia.v1.RegisterSchemaRequest;
 import dev.almadia.v1.SubjectConfig;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,19 +59,15 @@ public final class Compatibilities {
                 .equals(Decision.accept(Optional.empty()));
     return SubjectNames.check(config.getSubject())
         .then(ok -> Candidate.next(registry, cache, config.getSubject(), request.getSchema()))
-        .then(
-            candidate ->
-                number == 0 || (number == SchemaQueries.LATEST && isMissing)
-                    ? forRegistration(candidate)
-                    : SchemaQueries.version(registry, config.getSubject(), number, false)
-                        .then(
-                            version ->
-                                compare(
-                                    candidate,
-                                    List.of(version),
-                                    number == SchemaQueries.LATEST
-                                        ? lastWritten()
-                                        : List.of(version))));
+        .then(candidate ->
+            number == 0 || (number == SchemaQueries.LATEST && isMissing)
+                ? forRegistration(candidate)
+                : SchemaQueries.version(registry, config.getSubject(), number, false)
+                    .then(version ->
+                        compare(
+                            candidate,
+                            List.of(version),
+                            number == SchemaQueries.LATEST ? lastWritten() : List.of(version))));
   }
 
   /** Compares with the latest live version, or with all of them at a transitive level. */
@@ -108,7 +105,7 @@ public final class Compatibilities {
         versions.add(version);
       }
     }
-    return versions;
+    return Collections.unmodifiableList(versions);
   }
 
   private Decision<CheckCompatibilityResponse> compare(

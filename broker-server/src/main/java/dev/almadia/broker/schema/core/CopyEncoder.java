@@ -158,11 +158,10 @@ public final class CopyEncoder {
     return (message.isEmpty() ? Stream.of("raw", "length-prefixed") : Stream.of(message))
         .map(name -> DecodeRequest.newBuilder().setTopic(rule.topic()).setMessageName(name).build())
         .map(options -> new RecordDecoder(registry, cache, options, config).decode(stored).getKey())
-        .anyMatch(
-            key ->
-                key.getSchemaId() == id
-                    && key.getMessageName().equals(message)
-                    && Documents.areEqual(key.getJson(), json));
+        .anyMatch(key ->
+            key.getSchemaId() == id
+                && key.getMessageName().equals(message)
+                && Documents.areEqual(key.getJson(), json));
   }
 
   private static String dotted(String name) {

@@ -38,19 +38,17 @@ public final class Deletes {
   public Decision<Change<DeleteSchemaResponse>> delete(
       Stream<PartRule> rules, Predicate<String> mayDescribe) {
     return SchemaQueries.subject(registry, name, true)
-        .then(
-            subject ->
-                SubjectConfigs.checkWritable(registry, name)
-                    .then(ok -> request.hasVersion() ? oneVersion(subject) : allVersions(subject))
-                    .then(this::checkReferrers)
-                    .map(
-                        versions ->
-                            new Change<>(
-                                rowsOf(subject, versions),
-                                DeleteSchemaResponse.newBuilder()
-                                    .addAllVersions(versions.keySet())
-                                    .addAllWarnings(warnings(versions, rules, mayDescribe))
-                                    .build())));
+        .then(subject ->
+            SubjectConfigs.checkWritable(registry, name)
+                .then(ok -> request.hasVersion() ? oneVersion(subject) : allVersions(subject))
+                .then(this::checkReferrers)
+                .map(versions ->
+                    new Change<>(
+                        rowsOf(subject, versions),
+                        DeleteSchemaResponse.newBuilder()
+                            .addAllVersions(versions.keySet())
+                            .addAllWarnings(warnings(versions, rules, mayDescribe))
+                            .build())));
   }
 
   private Decision<Map<Integer, StoredVersion>> allVersions(Subject subject) {
@@ -73,20 +71,18 @@ public final class Deletes {
     boolean isLast = request.getVersion() == SchemaQueries.LATEST && request.getPermanent();
     return SchemaQueries.version(
             registry, name, isLast ? subject.versions().lastKey() : request.getVersion(), true)
-        .then(
-            version -> {
-              String text =
-                  "Version " + version.getKey() + " of subject " + SchemaErrors.quoted(name);
-              if (version.getValue().getDeleted() == request.getPermanent()) {
-                return Decision.accept(Map.ofEntries(version));
-              }
-              return Decision.refuse(
-                  request.getPermanent()
-                      ? SchemaErrors.refused(
-                          40407, text + needsSoftDelete(" --version " + version.getKey()))
-                      : SchemaErrors.notFound(
-                          40406, text + " is soft-deleted already; a permanent delete removes it"));
-            });
+        .then(version -> {
+          String text = "Version " + version.getKey() + " of subject " + SchemaErrors.quoted(name);
+          if (version.getValue().getDeleted() == request.getPermanent()) {
+            return Decision.accept(Map.ofEntries(version));
+          }
+          return Decision.refuse(
+              request.getPermanent()
+                  ? SchemaErrors.refused(
+                      40407, text + needsSoftDelete(" --version " + version.getKey()))
+                  : SchemaErrors.notFound(
+                      40406, text + " is soft-deleted already; a permanent delete removes it"));
+        });
   }
 
   /** A name that a shell would change, or read as an option, is left for the user to fill in. */
@@ -105,20 +101,19 @@ public final class Deletes {
         .filter(
             other -> References.refersTo(registry.existing(other.getId()), name, versions.keySet()))
         .findFirst()
-        .map(
-            referrer ->
-                Decision.<Map<Integer, StoredVersion>>refuse(
-                    SchemaErrors.refused(
-                        42206,
-                        "The schema with id "
-                            + referrer.getId()
-                            + " refers to subject "
-                            + SchemaErrors.quoted(name)
-                            + "; delete its versions "
-                            + (request.getPermanent() ? "permanently " : "")
-                            + "first. 'almadia schemas list --id "
-                            + referrer.getId()
-                            + "' shows those that you may read; ask an administrator about the others")))
+        .map(referrer ->
+            Decision.<Map<Integer, StoredVersion>>refuse(
+                SchemaErrors.refused(
+                    42206,
+                    "The schema with id "
+                        + referrer.getId()
+                        + " refers to subject "
+                        + SchemaErrors.quoted(name)
+                        + "; delete its versions "
+                        + (request.getPermanent() ? "permanently " : "")
+                        + "first. 'almadia schemas list --id "
+                        + referrer.getId()
+                        + "' shows those that you may read; ask an administrator about the others")))
         .orElse(Decision.accept(versions));
   }
 
@@ -126,12 +121,10 @@ public final class Deletes {
   private Stream<StoredVersion> others(Map<Integer, StoredVersion> versions) {
     return registry
         .subjects()
-        .flatMap(
-            subject ->
-                subject.versions().entrySet().stream()
-                    .filter(
-                        one ->
-                            !(subject.name().equals(name) && versions.containsKey(one.getKey()))))
+        .flatMap(subject ->
+            subject.versions().entrySet().stream()
+                .filter(
+                    one -> !(subject.name().equals(name) && versions.containsKey(one.getKey()))))
         .map(Map.Entry::getValue);
   }
 
@@ -181,9 +174,8 @@ public final class Deletes {
   private List<Record> rowsOf(Subject subject, Map<Integer, StoredVersion> versions) {
     List<Record> rows = new ArrayList<>();
     if (!request.getPermanent()) {
-      versions.forEach(
-          (number, version) ->
-              rows.add(Rows.version(name, number, version.toBuilder().setDeleted(true).build())));
+      versions.forEach((number, version) ->
+          rows.add(Rows.version(name, number, version.toBuilder().setDeleted(true).build())));
       return rows;
     }
     versions.keySet().forEach(number -> rows.add(Rows.version(name, number, null)));

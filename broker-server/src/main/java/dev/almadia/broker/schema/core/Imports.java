@@ -91,10 +91,9 @@ public final class Imports {
     List<Record> rows = new ArrayList<>();
     return SubjectNames.check(version.getSubject())
         .then(ok -> Candidate.existing(registry, cache, version.getSchema()))
-        .then(
-            candidate ->
-                addSchema(registry, candidate.stored(), version.getSchema(), reuseDeletedIds)
-                    .map(rows::addAll))
+        .then(candidate ->
+            addSchema(registry, candidate.stored(), version.getSchema(), reuseDeletedIds)
+                .map(rows::addAll))
         .then(added -> addVersion(registry, version).map(rows::addAll))
         .map(added -> rows);
   }

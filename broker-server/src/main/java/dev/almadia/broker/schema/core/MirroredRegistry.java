@@ -52,25 +52,23 @@ public final class MirroredRegistry {
     Map<Integer, StoredVersion> theirs = source.versionsOf(name);
     subject
         .versions()
-        .forEach(
-            (number, here) -> {
-              StoredVersion there = theirs.get(number);
-              boolean isKnown = own.agreesOn(here.getId(), source);
-              if (there != null && there.getId() == here.getId()) {
-                if (isKnown && there.getDeleted() != here.getDeleted()) {
-                  write(Rows.version(name, number, there));
-                }
-              } else {
-                boolean isGone =
-                    isKnown && (here.getDeleted() || source.schema(here.getId()) == null);
-                if (isGone && referrers(name, number).isEmpty()) {
-                  write(Rows.version(name, number, null));
-                } else if (there != null
-                    && (own.row(there.getId()) == null || own.agreesOn(there.getId(), source))) {
-                  moveAside(name, number, here);
-                }
-              }
-            });
+        .forEach((number, here) -> {
+          StoredVersion there = theirs.get(number);
+          boolean isKnown = own.agreesOn(here.getId(), source);
+          if (there != null && there.getId() == here.getId()) {
+            if (isKnown && there.getDeleted() != here.getDeleted()) {
+              write(Rows.version(name, number, there));
+            }
+          } else {
+            boolean isGone = isKnown && (here.getDeleted() || source.schema(here.getId()) == null);
+            if (isGone && referrers(name, number).isEmpty()) {
+              write(Rows.version(name, number, null));
+            } else if (there != null
+                && (own.row(there.getId()) == null || own.agreesOn(there.getId(), source))) {
+              moveAside(name, number, here);
+            }
+          }
+        });
   }
 
   /**

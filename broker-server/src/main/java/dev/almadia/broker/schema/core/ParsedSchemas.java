@@ -54,7 +54,7 @@ public final class ParsedSchemas {
       return null;
     }
     for (Key reference : found.references()) {
-      Cached unused = cache.get(reference);
+      Cached _ = cache.get(reference);
     }
     return found.parsed();
   }
@@ -110,7 +110,7 @@ public final class ParsedSchemas {
     if (cache.putIfAbsent(Key.of(schema), added) == null) {
       bytes += weightOf(added);
     }
-    ParsedSchema unused = cached(schema);
+    ParsedSchema _ = cached(schema);
     Iterator<Map.Entry<Key, Cached>> oldest = cache.entrySet().iterator();
     while (bytes > bytesMax) {
       Map.Entry<Key, Cached> next = oldest.next();

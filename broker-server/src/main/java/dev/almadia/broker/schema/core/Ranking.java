@@ -67,7 +67,10 @@ final class Ranking {
         .schemasEqualTo(sent)
         .filter(candidate::isNumberedAs)
         .filter(RuleSets.runningLike(sent))
-        .min(Comparator.comparing(this::closeness).reversed().thenComparing(StoredSchema::getId));
+        .min(
+            Comparator.comparingInt(this::closeness)
+                .reversed()
+                .thenComparingInt(StoredSchema::getId));
   }
 
   /** The best of the wanted versions that have the request's content. */
@@ -91,7 +94,7 @@ final class Ranking {
             .map(matcher(subject))
             .filter(match -> match.fit() != Fit.NONE)
             .toList();
-    Comparator<Match> byCloseness = Comparator.comparing(match -> closeness(match.schema()));
+    Comparator<Match> byCloseness = Comparator.comparingInt(match -> closeness(match.schema()));
     Optional<Match> created =
         matches.stream()
             .sorted(byCloseness.reversed())

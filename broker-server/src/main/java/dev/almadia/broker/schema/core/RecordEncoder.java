@@ -65,11 +65,10 @@ public final class RecordEncoder {
     PartRule rule =
         PartRule.of(request.getTopic(), config, request.getIsKey() ? Part.KEY : Part.VALUE);
     return sourceOf(registry, request, rule)
-        .then(
-            source ->
-                cache
-                    .get(registry, registry.existing(source.id()))
-                    .then(schema -> of(registry, rule, source, schema, request.getMessageName())));
+        .then(source ->
+            cache
+                .get(registry, registry.existing(source.id()))
+                .then(schema -> of(registry, rule, source, schema, request.getMessageName())));
   }
 
   private static Decision<RecordEncoder> of(

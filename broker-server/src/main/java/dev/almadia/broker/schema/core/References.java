@@ -57,9 +57,7 @@ final class References {
   /** Whether a schema directly refers to one of these versions of a subject. */
   static boolean refersTo(StoredSchema schema, String subject, Set<Integer> versions) {
     return schema.getReferencesList().stream()
-        .anyMatch(
-            reference ->
-                versions.contains(reference.getVersion())
-                    && reference.getSubject().equals(subject));
+        .anyMatch(reference ->
+            versions.contains(reference.getVersion()) && reference.getSubject().equals(subject));
   }
 }

@@ -51,9 +51,8 @@ public final class Registrations {
       return SubjectNames.check(request.getSubject()).map(ok -> Optional.empty());
     }
     return Candidate.existing(registry, cache, request.getSchema())
-        .map(
-            candidate ->
-                ranking(candidate).best(subject, notCorrectedBy(candidate).and(this::isWanted)))
+        .map(candidate ->
+            ranking(candidate).best(subject, notCorrectedBy(candidate).and(this::isWanted)))
         .map(best -> best.map(one -> RegisterSchemaResponse.newBuilder().setVersion(one).build()));
   }
 
@@ -79,23 +78,21 @@ public final class Registrations {
 
   public Decision<Change<RegisterSchemaResponse>> register(long nowMs, SubjectUse use) {
     return known()
-        .then(
-            known ->
-                known
-                    .map(answer -> Decision.accept(Change.none(answer)))
-                    .orElseGet(() -> add(nowMs, use)));
+        .then(known ->
+            known
+                .map(answer -> Decision.accept(Change.none(answer)))
+                .orElseGet(() -> add(nowMs, use)));
   }
 
   private Decision<Change<RegisterSchemaResponse>> add(long nowMs, SubjectUse use) {
     boolean isImport = config.getMode() == SubjectMode.SUBJECT_MODE_IMPORT;
     return SubjectConfigs.checkWritable(registry, request.getSubject())
         .then(ok -> checkId(isImport))
-        .then(
-            ok ->
-                isImport
-                    ? imported(nowMs)
-                    : Candidate.next(registry, cache, request.getSubject(), request.getSchema())
-                        .then(candidate -> checked(numbered(candidate), nowMs, use)));
+        .then(ok ->
+            isImport
+                ? imported(nowMs)
+                : Candidate.next(registry, cache, request.getSubject(), request.getSchema())
+                    .then(candidate -> checked(numbered(candidate), nowMs, use)));
   }
 
   private Decision<Ok> checkId(boolean isImport) {
@@ -121,22 +118,17 @@ public final class Registrations {
             .setCreateTimeMs(nowMs)
             .build();
     return Imports.rowsOf(registry, cache, version, false)
-        .map(
-            rows ->
-                new Change<>(
-                    rows, answer(registry.with(rows), number).setCreated(!rows.isEmpty()).build()));
+        .map(rows ->
+            new Change<>(
+                rows, answer(registry.with(rows), number).setCreated(!rows.isEmpty()).build()));
   }
 
   /** A repeated import without a version finds the version that it made. */
   private int importedNumber() {
     return Optional.ofNullable(subject)
-        .flatMap(
-            found ->
-                SchemaQueries.newest(
-                    registry,
-                    found,
-                    false,
-                    schema -> schema.getId() == request.getSchema().getId()))
+        .flatMap(found ->
+            SchemaQueries.newest(
+                registry, found, false, schema -> schema.getId() == request.getSchema().getId()))
         .map(SchemaVersion::getVersion)
         .orElse(nextNumber(subject));
   }
@@ -155,27 +147,24 @@ public final class Registrations {
               "the subject's next version is " + number + ", not " + request.getVersion()));
     }
     return checkRoom(subject, number)
-        .then(
-            ok ->
-                new Compatibilities(registry, cache, request.getSubject(), use)
-                    .forRegistration(candidate))
-        .then(
-            found ->
-                found.getCompatible()
-                    ? rowsOf(candidate, number, nowMs)
-                        .map(
-                            rows ->
-                                new Change<>(
-                                    rows,
-                                    answer(registry.with(rows), number)
-                                        .setCreated(true)
-                                        .addAllWarnings(found.getWarningsList())
-                                        .build()))
-                    : Decision.refuse(
-                        SchemaErrors.incompatible(
-                            request.getSubject(),
-                            config.getCompatibility(),
-                            found.getConflictsList())));
+        .then(ok ->
+            new Compatibilities(registry, cache, request.getSubject(), use)
+                .forRegistration(candidate))
+        .then(found ->
+            found.getCompatible()
+                ? rowsOf(candidate, number, nowMs)
+                    .map(rows ->
+                        new Change<>(
+                            rows,
+                            answer(registry.with(rows), number)
+                                .setCreated(true)
+                                .addAllWarnings(found.getWarningsList())
+                                .build()))
+                : Decision.refuse(
+                    SchemaErrors.incompatible(
+                        request.getSubject(),
+                        config.getCompatibility(),
+                        found.getConflictsList())));
   }
 
   /** The number is negative if an imported one was the highest possible. */

@@ -346,11 +346,10 @@ public final class Registry {
     }
 
     Registry build() {
-      changed.forEach(
-          (name, versions) -> {
-            Subject subject = versions.isEmpty() ? null : new Subject(name, versions);
-            subjectCount += live(subject) - live(subjects.set(name, subject));
-          });
+      changed.forEach((name, versions) -> {
+        Subject subject = versions.isEmpty() ? null : new Subject(name, versions);
+        subjectCount += live(subject) - live(subjects.set(name, subject));
+      });
       return new Registry(
           schemas.build(),
           ids.build(),

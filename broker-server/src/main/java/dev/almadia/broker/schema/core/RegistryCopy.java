@@ -11,6 +11,7 @@ import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SchemaReference;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -83,7 +84,7 @@ public final class RegistryCopy {
         rows.add(Rows.schema(one));
       }
     }
-    return rows;
+    return Collections.unmodifiableList(rows);
   }
 
   /**

@@ -40,13 +40,12 @@ public record RegistryGaps(Registry own, Registry source, MirrorScope scope) {
     source.schemaRows().filter(this::isLacking).forEach(one -> lacking.add(one.getId()));
     List<MirrorGap> gaps = new ArrayList<>();
     byMirroredTopic(lacking)
-        .forEach(
-            (topic, ids) -> {
-              gaps.add(
-                  SCHEMAS_NOT_COPIED.gap(
-                      MIRROR_GAP_KIND_BLOCKED, topic, IDS.formatted(Deletes.listed(ids.stream()))));
-              lacking.removeAll(ids);
-            });
+        .forEach((topic, ids) -> {
+          gaps.add(
+              SCHEMAS_NOT_COPIED.gap(
+                  MIRROR_GAP_KIND_BLOCKED, topic, IDS.formatted(Deletes.listed(ids.stream()))));
+          lacking.removeAll(ids);
+        });
     leaveOut(gaps, IDS, lacking);
     leaveOut(
         gaps,
@@ -98,11 +97,8 @@ public record RegistryGaps(Registry own, Registry source, MirrorScope scope) {
           scope
               .usersOf(subject)
               .filter(topic -> topic.isEmpty() || scope.mirrored().contains(topic))
-              .forEach(
-                  topic ->
-                      byTopic
-                          .computeIfAbsent(topic, unused -> new TreeSet<>())
-                          .add(version.getId()));
+              .forEach(topic ->
+                  byTopic.computeIfAbsent(topic, _ -> new TreeSet<>()).add(version.getId()));
         }
       }
     }

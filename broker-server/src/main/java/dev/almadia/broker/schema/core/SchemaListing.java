@@ -67,12 +67,9 @@ public final class SchemaListing {
     }
     SchemaReference target = request.getReferringTo();
     return SchemaQueries.version(registry, target.getSubject(), target.getVersion(), true)
-        .map(
-            version ->
-                hasId.and(
-                    schema ->
-                        References.refersTo(
-                            schema, target.getSubject(), Set.of(version.getKey()))));
+        .map(version ->
+            hasId.and(schema ->
+                References.refersTo(schema, target.getSubject(), Set.of(version.getKey()))));
   }
 
   private Decision<ListSchemasResponse> from(
@@ -121,11 +118,10 @@ public final class SchemaListing {
     }
     Stream<Map.Entry<Integer, StoredVersion>> versions =
         subject.versions().entrySet().stream()
-            .filter(
-                one ->
-                    request.getDeletedOnly()
-                        ? one.getValue().getDeleted()
-                        : request.getIncludeDeleted() || !one.getValue().getDeleted())
+            .filter(one ->
+                request.getDeletedOnly()
+                    ? one.getValue().getDeleted()
+                    : request.getIncludeDeleted() || !one.getValue().getDeleted())
             .filter(one -> filter.test(registry.existing(one.getValue().getId())));
     Comparator<Map.Entry<Integer, StoredVersion>> liveLast =
         Comparator.comparing(one -> !one.getValue().getDeleted());

@@ -50,17 +50,16 @@ public final class SchemaQueries {
       return Decision.refuse(SchemaErrors.invalidVersion(number));
     }
     return subject(registry, name, includeDeleted)
-        .then(
-            subject -> {
-              if (number == LATEST) {
-                return Decision.accept(
-                    Objects.requireNonNullElse(subject.latest(), subject.versions().lastEntry()));
-              }
-              StoredVersion version = subject.versions().get(number);
-              return version == null || (version.getDeleted() && !includeDeleted)
-                  ? Decision.refuse(SchemaErrors.versionNotFound(name, number))
-                  : Decision.accept(Map.entry(number, version));
-            });
+        .then(subject -> {
+          if (number == LATEST) {
+            return Decision.accept(
+                Objects.requireNonNullElse(subject.latest(), subject.versions().lastEntry()));
+          }
+          StoredVersion version = subject.versions().get(number);
+          return version == null || (version.getDeleted() && !includeDeleted)
+              ? Decision.refuse(SchemaErrors.versionNotFound(name, number))
+              : Decision.accept(Map.entry(number, version));
+        });
   }
 
   public Decision<GetSchemaResponse> get(GetSchemaRequest request) {
@@ -80,12 +79,11 @@ public final class SchemaQueries {
     return found
         .then(version -> inFormat(version, request.getSerialized()))
         .then(version -> request.getResolved() ? resolved(version) : Decision.accept(version))
-        .map(
-            version ->
-                GetSchemaResponse.newBuilder()
-                    .setVersion(version)
-                    .setMaxId(registry.totals().maxId())
-                    .build());
+        .map(version ->
+            GetSchemaResponse.newBuilder()
+                .setVersion(version)
+                .setMaxId(registry.totals().maxId())
+                .build());
   }
 
   private static Decision<SchemaVersion> alone(@Nullable StoredSchema schema, String name) {
@@ -103,23 +101,21 @@ public final class SchemaQueries {
           .map(version -> shown(registry, name, version, true));
     }
     return subject(registry, name, request.getIncludeDeleted())
-        .then(
-            subject ->
-                orNotFound(
-                    name,
-                    newest(
-                        registry,
-                        subject,
-                        request.getIncludeDeleted(),
-                        schema -> Annotations.hasProperties(schema.getMetadataJson(), wanted))));
+        .then(subject ->
+            orNotFound(
+                name,
+                newest(
+                    registry,
+                    subject,
+                    request.getIncludeDeleted(),
+                    schema -> Annotations.hasProperties(schema.getMetadataJson(), wanted))));
   }
 
   public Decision<LookupSchemaResponse> lookup(LookupSchemaRequest request) {
     return subject(registry, request.getSubject(), request.getIncludeDeleted())
-        .then(
-            subject ->
-                Candidate.existing(registry, cache, request.getSchema())
-                    .then(candidate -> best(request, subject, candidate)))
+        .then(subject ->
+            Candidate.existing(registry, cache, request.getSchema())
+                .then(candidate -> best(request, subject, candidate)))
         .then(version -> inFormat(version, request.getSerialized()))
         .map(version -> LookupSchemaResponse.newBuilder().setVersion(version).build());
   }
@@ -135,20 +131,18 @@ public final class SchemaQueries {
     Optional<SchemaVersion> found =
         ranking
             .best(subject, isWanted)
-            .or(
-                () ->
-                    ranking.best(
-                        subject,
-                        isWanted,
-                        other ->
-                            candidate.hasReferencesOf(other)
-                                && isServedAs(other, request.getSchema().getText())))
-            .or(
-                () ->
-                    ranking.best(
-                        subject,
-                        isWanted,
-                        other -> writer.isNumberedAs(other) && writer.resembles(other)));
+            .or(() ->
+                ranking.best(
+                    subject,
+                    isWanted,
+                    other ->
+                        candidate.hasReferencesOf(other)
+                            && isServedAs(other, request.getSchema().getText())))
+            .or(() ->
+                ranking.best(
+                    subject,
+                    isWanted,
+                    other -> writer.isNumberedAs(other) && writer.resembles(other)));
     if (found.isEmpty() && ranking.best(subject, isWanted, writer::resembles).isPresent()) {
       return Decision.refuse(
           SchemaErrors.schemaNotFound(
@@ -162,11 +156,10 @@ public final class SchemaQueries {
   private static Decision<SchemaVersion> orNotFound(String subject, Optional<SchemaVersion> found) {
     return found
         .map(Decision::accept)
-        .orElseGet(
-            () ->
-                Decision.refuse(
-                    SchemaErrors.schemaNotFound(
-                        "like this in subject " + SchemaErrors.quoted(subject))));
+        .orElseGet(() ->
+            Decision.refuse(
+                SchemaErrors.schemaNotFound(
+                    "like this in subject " + SchemaErrors.quoted(subject))));
   }
 
   /** The newest version whose schema passes the test. */
@@ -195,9 +188,8 @@ public final class SchemaQueries {
   private Decision<String> serialized(StoredSchema schema) {
     return cache
         .get(registry, schema)
-        .map(
-            parsed ->
-                schema.getNumbering() == 0 ? parsed.serialized() : parsed.serializedWithMapsLast());
+        .map(parsed ->
+            schema.getNumbering() == 0 ? parsed.serialized() : parsed.serializedWithMapsLast());
   }
 
   /** Node's useSchemaId looks up the descriptor that it got, whose order is another identity. */

@@ -74,15 +74,14 @@ public final class SubjectConfigs {
         .then(
             ok -> changesLevel && staysReadOnly ? checkWritable(registry, subject) : Decision.ok())
         .then(ok -> checkImportMode(registry, request))
-        .map(
-            ok ->
-                new Change<>(
-                    rows,
-                    UpdateSubjectConfigResponse.newBuilder()
-                        .setConfig(config)
-                        .setPrevious(previous)
-                        .setEffective(effective(after, subject))
-                        .build()));
+        .map(ok ->
+            new Change<>(
+                rows,
+                UpdateSubjectConfigResponse.newBuilder()
+                    .setConfig(config)
+                    .setPrevious(previous)
+                    .setEffective(effective(after, subject))
+                    .build()));
   }
 
   /** A value of a newer version must not be stored, because this one cannot obey it. */

@@ -130,7 +130,7 @@ public final class AuditLog {
 
   /** Records a refusal that does not belong in the report. */
   public void refusalInEveryMode(Call call, BrokerError error) {
-    RefusedCalls unused = log(call, error, true);
+    RefusedCalls _ = log(call, error, true);
   }
 
   private RefusedCalls log(Call call, BrokerError error, boolean isEnforced) {
@@ -187,7 +187,7 @@ public final class AuditLog {
   /** Returns whether the refusal is the first of its kind and must be written now. */
   private synchronized boolean addToWindow(Kind kind) {
     if (repeats.isEmpty()) {
-      var unused = runtime.schedule(this::flush, WINDOW_MS);
+      var _ = runtime.schedule(this::flush, WINDOW_MS);
     }
     if (repeats.computeIfPresent(kind, (same, count) -> count + 1) != null) {
       return false;

@@ -109,7 +109,7 @@ public final class Authenticator implements AutoCloseable {
   public static void checkKeyFile(SecurityConfig.@Nullable Jwt jwt)
       throws IOException, ParseException {
     if (jwt != null && Issuer.hasKeyFile(jwt)) {
-      var unused = new Issuer(jwt).keys();
+      var _ = new Issuer(jwt).keys();
     }
   }
 

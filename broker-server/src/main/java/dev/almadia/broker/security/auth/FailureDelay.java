@@ -49,7 +49,7 @@ final class FailureDelay {
       return;
     }
     Metric.AUTHENTICATION_DELAYS.counter(runtime.meters()).increment();
-    var unused =
+    var _ =
         runtime.schedule(
             () -> {
               permits.release();

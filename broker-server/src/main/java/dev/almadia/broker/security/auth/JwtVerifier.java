@@ -174,10 +174,9 @@ final class JwtVerifier {
     KeyType type = KeyType.forAlgorithm(header.getAlgorithm());
     return keys.getKeys().stream()
         .filter(key -> key.getKeyType().equals(type) && agree(key.getKeyUse(), KeyUse.SIGNATURE))
-        .filter(
-            key ->
-                agree(key.getKeyID(), header.getKeyID())
-                    && agree(key.getAlgorithm(), header.getAlgorithm()))
+        .filter(key ->
+            agree(key.getKeyID(), header.getKeyID())
+                && agree(key.getAlgorithm(), header.getAlgorithm()))
         .anyMatch(key -> isSigned(jwt, key));
   }
 

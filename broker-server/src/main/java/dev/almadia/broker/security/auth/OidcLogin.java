@@ -89,13 +89,12 @@ public final class OidcLogin {
   }
 
   private CompletableFuture<Tokens> tokens(Map<String, String> grant) {
-    return ask(
-        () -> {
-          Map<String, Object> response = issuer.tokens(grant);
-          Function<String, String> token = name -> Objects.toString(response.get(name), "");
-          return new Tokens(
-              token.apply("access_token"), token.apply("id_token"), token.apply("refresh_token"));
-        });
+    return ask(() -> {
+      Map<String, Object> response = issuer.tokens(grant);
+      Function<String, String> token = name -> Objects.toString(response.get(name), "");
+      return new Tokens(
+          token.apply("access_token"), token.apply("id_token"), token.apply("refresh_token"));
+    });
   }
 
   private <T> CompletableFuture<T> ask(Callable<T> request) {

@@ -50,12 +50,11 @@ final class PasswordChecks implements AutoCloseable {
 
   /** The key is drawn at the first password, so that the broker's start does not pay for it. */
   private final Supplier<HashFunction> hmac =
-      Suppliers.memoize(
-          () -> {
-            byte[] key = new byte[32];
-            new SecureRandom().nextBytes(key);
-            return Hashing.hmacSha256(key);
-          });
+      Suppliers.memoize(() -> {
+        byte[] key = new byte[32];
+        new SecureRandom().nextBytes(key);
+        return Hashing.hmacSha256(key);
+      });
 
   // These three change under this object's lock.
   private final FairShares places = new FairShares(WAITING_MAX);

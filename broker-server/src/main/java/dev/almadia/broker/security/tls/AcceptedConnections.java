@@ -34,21 +34,20 @@ public final class AcceptedConnections {
   void watch(Channel channel, Runnable end) {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     if (tls != null) {
-      var unused =
+      var _ =
           tls.handshakeFuture()
-              .addListener(
-                  handshake -> {
-                    if (handshake.isSuccess()) {
-                      add(channel, tls.engine().getSession(), end);
-                    }
-                  });
+              .addListener(handshake -> {
+                if (handshake.isSuccess()) {
+                  add(channel, tls.engine().getSession(), end);
+                }
+              });
     }
   }
 
   private void add(Channel channel, SSLSession session, Runnable end) {
     if (!CertificateNames.chainOf(session).isEmpty()) {
       open.put(channel, new Accepted(session, Instant.now(), end));
-      var unused = channel.closeFuture().addListener(closed -> open.remove(channel));
+      var _ = channel.closeFuture().addListener(closed -> open.remove(channel));
     }
   }
 
@@ -57,13 +56,12 @@ public final class AcceptedConnections {
    * Blocks.
    */
   void endUntrusted(CertificateFiles files) {
-    open.forEach(
-        (channel, accepted) -> {
-          if (!files.trusts(CertificateNames.chainOf(accepted.session()), accepted.time())) {
-            open.remove(channel);
-            accepted.end().run();
-            accepted.session().putValue(RETIRED, true);
-          }
-        });
+    open.forEach((channel, accepted) -> {
+      if (!files.trusts(CertificateNames.chainOf(accepted.session()), accepted.time())) {
+        open.remove(channel);
+        accepted.end().run();
+        accepted.session().putValue(RETIRED, true);
+      }
+    });
   }
 }

@@ -163,18 +163,17 @@ public final class BrokerTls {
    * and otherwise removes itself.
    */
   public ChannelHandler newDetector() {
-    return new TlsDetector(
-        (context, isTls) -> {
-          if (isTls) {
-            context.pipeline().addAfter(context.name(), null, newHandler(context.alloc()));
-            Channel channel = context.channel();
-            accepted.watch(
-                channel,
-                () -> {
-                  var unused = channel.close();
-                });
-          }
-        });
+    return new TlsDetector((context, isTls) -> {
+      if (isTls) {
+        context.pipeline().addAfter(context.name(), null, newHandler(context.alloc()));
+        Channel channel = context.channel();
+        accepted.watch(
+            channel,
+            () -> {
+              var _ = channel.close();
+            });
+      }
+    });
   }
 
   /** The certificate in use; an empty message without one. */

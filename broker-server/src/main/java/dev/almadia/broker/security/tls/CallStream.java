@@ -134,7 +134,7 @@ public final class CallStream {
       try {
         if (grpc.connection().stream(id) != null) {
           onRstStreamRead(context, id, code);
-          var unused = grpc.resetStream(context, id, code, context.newPromise());
+          var _ = grpc.resetStream(context, id, code, context.newPromise());
           context.channel().flush();
         }
       } catch (Http2Exception e) {

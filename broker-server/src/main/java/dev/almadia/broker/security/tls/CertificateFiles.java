@@ -89,7 +89,7 @@ public record CertificateFiles(
     try {
       boolean hasBrokerName = owner().principal().startsWith(SecurityConfig.BROKER_PREFIX);
       if (hasBrokerName || host != null || (own.isForServers() && !hosts.isEmpty())) {
-        TlsContexts unused =
+        TlsContexts _ =
             contextsAsBroker(hosts.isEmpty() ? "localhost" : hosts.get(0).replace('*', 'a'), "");
       } else {
         own.checkClientUsage(certificateFile());

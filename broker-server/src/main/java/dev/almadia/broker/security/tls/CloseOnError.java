@@ -11,6 +11,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 final class CloseOnError extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    var unused = context.close();
+    var _ = context.close();
   }
 }

@@ -73,7 +73,7 @@ public final class ConnectionLimits {
     connections.put(channel, admitted);
     handshakes.add(admitted);
     unproven.add(admitted);
-    var unused = channel.closeFuture().addListener(closed -> release(admitted));
+    var _ = channel.closeFuture().addListener(closed -> release(admitted));
     if (connections.size() > connectionsMax) {
       closeOldest(unproven, "the port's limit of " + connectionsMax + " connections is reached");
     } else if (handshakes.size() > handshakesMax) {

@@ -36,11 +36,10 @@ final class ConnectionLog {
     report(addressOf(channel), reason);
     channel
         .eventLoop()
-        .execute(
-            () -> {
-              ChannelHandlerContext first = channel.pipeline().firstContext();
-              var unused = first == null ? channel.close() : first.close();
-            });
+        .execute(() -> {
+          ChannelHandlerContext first = channel.pipeline().firstContext();
+          var _ = first == null ? channel.close() : first.close();
+        });
   }
 
   synchronized void report(String address, String reason) {

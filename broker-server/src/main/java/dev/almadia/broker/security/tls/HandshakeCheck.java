@@ -48,7 +48,7 @@ final class HandshakeCheck extends ChannelInboundHandlerAdapter {
     negotiate(after, negotiation);
     ChannelHandlerContext tls = after.pipeline().context(SslHandler.class);
     if (tls == null) {
-      var unused = after.close();
+      var _ = after.close();
     } else {
       ((SslHandler) tls.handler()).setWrapDataSize(BulkTransfer.PIECE_BYTES);
       after.pipeline().addAfter(tls.name(), null, this);

@@ -39,7 +39,7 @@ final class HeaderBlocks {
 
   /** Returns the cumulator for a new connection's HTTP/2 handler, which passes each read to it. */
   ByteToMessageDecoder.Cumulator watch(Channel channel) {
-    var unused = channel.closeFuture().addListener(closed -> end(channel));
+    var _ = channel.closeFuture().addListener(closed -> end(channel));
     Frames frames = new Frames(channel);
     return (allocator, earlier, read) -> {
       frames.follow(read);

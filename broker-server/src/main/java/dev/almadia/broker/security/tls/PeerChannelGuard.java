@@ -32,20 +32,19 @@ final class PeerChannelGuard {
    */
   void admit(Channel channel, Optional<SSLSession> session, boolean isInbound) throws SSLException {
     open.put(channel, session);
-    var unused = channel.closeFuture().addListener(closed -> open.remove(channel));
+    var _ = channel.closeFuture().addListener(closed -> open.remove(channel));
     check(session, isInbound ? policy.get().inbound() : policy.get());
   }
 
   /** Closes the connections that are no longer allowed. */
   void recheck() {
-    open.forEach(
-        (channel, session) -> {
-          try {
-            check(session, policy.get());
-          } catch (SSLException e) {
-            log.close(channel, HandshakeCheck.reasonOf(e));
-          }
-        });
+    open.forEach((channel, session) -> {
+      try {
+        check(session, policy.get());
+      } catch (SSLException e) {
+        log.close(channel, HandshakeCheck.reasonOf(e));
+      }
+    });
   }
 
   private static void check(Optional<SSLSession> session, PeerPolicy rules) throws SSLException {

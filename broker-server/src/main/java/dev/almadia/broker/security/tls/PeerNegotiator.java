@@ -79,20 +79,19 @@ final class PeerNegotiator
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
       if (in.readableBytes() > GREETING_BYTES_MAX) {
-        var unused = context.close();
+        var _ = context.close();
       }
     }
 
     private void probe(ChannelHandlerContext context) {
       Channel channel = context.channel();
       TlsDetector detector =
-          new TlsDetector(
-              (probe, isTls) -> {
-                if (channel.isActive()) {
-                  start(context, isTls);
-                }
-                var unused = probe.close();
-              });
+          new TlsDetector((probe, isTls) -> {
+            if (channel.isActive()) {
+              start(context, isTls);
+            }
+            var _ = probe.close();
+          });
       ChannelHandler hello =
           new ChannelInitializer<>() {
             @Override
@@ -115,16 +114,15 @@ final class PeerNegotiator
       ChannelFutureListener giveUp =
           ended -> {
             if (!context.isRemoved()) {
-              var unused = context.close();
+              var _ = context.close();
             }
           };
-      var unused =
-          connected.addListener(
-              done -> {
-                var unusedEnd =
-                    (done.isSuccess() ? connected.channel().closeFuture() : connected)
-                        .addListener(giveUp);
-              });
+      var _ =
+          connected.addListener(done -> {
+            var unusedEnd =
+                (done.isSuccess() ? connected.channel().closeFuture() : connected)
+                    .addListener(giveUp);
+          });
     }
 
     private void start(ChannelHandlerContext context, boolean isTls) {

@@ -136,7 +136,7 @@ final class PortSecurity implements InternalProtocolNegotiator.ProtocolNegotiato
    */
   private static void goAway(Channel channel) {
     long graceMs = ThreadLocalRandom.current().nextLong(AcceptedConnections.GRACE_MS, GRACE_MS_MAX);
-    var unused =
+    var _ =
         channel.writeAndFlush(
             InternalGracefulServerCloseCommand.create(
                 "ca_removed", graceMs, TimeUnit.MILLISECONDS));

@@ -66,9 +66,8 @@ public final class WrongClients {
                       Math.min(PEEK_BYTES, in.readableBytes()),
                       StandardCharsets.ISO_8859_1),
                   System.nanoTime())
-              .ifPresent(
-                  mistake ->
-                      LOG.warn("{} {}", ConnectionLog.addressOf(context.channel()), mistake));
+              .ifPresent(mistake ->
+                  LOG.warn("{} {}", ConnectionLog.addressOf(context.channel()), mistake));
         }
         context.fireChannelRead(message);
         if (!context.isRemoved()) {
@@ -84,14 +83,13 @@ public final class WrongClients {
         .filter(one -> one.start.matcher(firstBytes).matches())
         .findFirst()
         .filter(spoken -> spoken != served && isDue(spoken, nowNanos))
-        .map(
-            spoken ->
-                "speaks "
-                    + spoken.title
-                    + " at the "
-                    + served.title
-                    + " port; it needs "
-                    + spoken.needs);
+        .map(spoken ->
+            "speaks "
+                + spoken.title
+                + " at the "
+                + served.title
+                + " port; it needs "
+                + spoken.needs);
   }
 
   private synchronized boolean isDue(Protocol spoken, long nowNanos) {

@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,7 +51,7 @@ final class AccessRules {
         if (line.startsWith("service ")) {
           service = name;
         } else if (name.equals(method.getName()) && service.equals(method.getService().getName())) {
-          return lines;
+          return Collections.unmodifiableList(lines);
         }
         lines.clear();
       }

@@ -24,33 +24,30 @@ final class DelayedListener<Q> extends ServerCall.Listener<Q> {
 
   DelayedListener(ServerCall<Q, ?> call) {
     events =
-        new SynchronizationContext(
-            (thread, thrown) -> {
-              Defects.current().report("a delayed call", thrown);
-              target = new ServerCall.Listener<>() {};
-              Answers.quietly(() -> call.close(Status.UNKNOWN.withCause(thrown), new Metadata()));
-            });
+        new SynchronizationContext((thread, thrown) -> {
+          Defects.current().report("a delayed call", thrown);
+          target = new ServerCall.Listener<>() {};
+          Answers.quietly(() -> call.close(Status.UNKNOWN.withCause(thrown), new Metadata()));
+        });
   }
 
   /** Starts the handler and passes the held events on. */
   void start(Supplier<ServerCall.Listener<Q>> handler) {
-    events.execute(
-        () -> {
-          ServerCall.Listener<Q> started = handler.get();
-          target = started;
-          held.forEach(event -> event.accept(started));
-        });
+    events.execute(() -> {
+      ServerCall.Listener<Q> started = handler.get();
+      target = started;
+      held.forEach(event -> event.accept(started));
+    });
   }
 
   private void pass(Consumer<ServerCall.Listener<Q>> event) {
-    events.execute(
-        () -> {
-          if (target == null) {
-            held.add(event);
-          } else {
-            event.accept(target);
-          }
-        });
+    events.execute(() -> {
+      if (target == null) {
+        held.add(event);
+      } else {
+        event.accept(target);
+      }
+    });
   }
 
   @Override

@@ -108,11 +108,10 @@ public final class FirstUse implements ServerInterceptor {
         .flatMap(path -> path.valuesIn(message).stream())
         .map(String::valueOf)
         .distinct()
-        .filter(
-            name ->
-                TopicNames.isValid(name)
-                    && !TopicNames.isInternal(name)
-                    && broker.image().topic(name) == null)
+        .filter(name ->
+            TopicNames.isValid(name)
+                && !TopicNames.isInternal(name)
+                && broker.image().topic(name) == null)
         .toList();
   }
 
@@ -126,11 +125,10 @@ public final class FirstUse implements ServerInterceptor {
    */
   private static CompletableFuture<Ok> outcomeOf(String name, CompletableFuture<?> creation) {
     return Async.decided(creation)
-        .thenCompose(
-            created ->
-                created.isRefused() && Retryable.isForRepeatable(created.error())
-                    ? Async.refused(notCreatedYet(name, created.error()))
-                    : CompletableFuture.completedFuture(Ok.OK));
+        .thenCompose(created ->
+            created.isRefused() && Retryable.isForRepeatable(created.error())
+                ? Async.refused(notCreatedYet(name, created.error()))
+                : CompletableFuture.completedFuture(Ok.OK));
   }
 
   /** The call itself has done nothing, even if the creation's outcome is unknown. */

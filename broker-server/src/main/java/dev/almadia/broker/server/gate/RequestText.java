@@ -31,13 +31,12 @@ final class RequestText {
         message.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());
     message
         .getAllFields()
-        .forEach(
-            (field, value) ->
-                shown.setField(
-                    field,
-                    value instanceof List<?> values
-                        ? values.stream().map(one -> shown(field, one)).toList()
-                        : shown(field, value)));
+        .forEach((field, value) ->
+            shown.setField(
+                field,
+                value instanceof List<?> values
+                    ? values.stream().map(one -> shown(field, one)).toList()
+                    : shown(field, value)));
     return shown.build();
   }
 

@@ -27,11 +27,10 @@ public final class Answers {
 
   /** Ends a call with its answer. */
   public static <R> void send(StreamObserver<R> observer, R answer) {
-    quietly(
-        () -> {
-          observer.onNext(answer);
-          observer.onCompleted();
-        });
+    quietly(() -> {
+      observer.onNext(answer);
+      observer.onCompleted();
+    });
   }
 
   /** Ends the call when the future does, with its error as a status. */
@@ -84,8 +83,7 @@ public final class Answers {
   /** The handler of a unary method that answers with a future. */
   public static <Q, R> ServerCallHandler<Q, R> unary(
       BiFunction<Q, CallContext, CompletableFuture<R>> method) {
-    return ServerCalls.asyncUnaryCall(
-        (request, observer) ->
-            sendWhenDone(observer, method.apply(request, CallContext.current())));
+    return ServerCalls.asyncUnaryCall((request, observer) ->
+        sendWhenDone(observer, method.apply(request, CallContext.current())));
   }
 }

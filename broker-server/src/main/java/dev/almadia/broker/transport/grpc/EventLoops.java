@@ -32,7 +32,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
   @Override
   protected IoEventLoop newChild(Executor executor, IoHandlerFactory io, Object... args) {
     return new SingleThreadIoEventLoop(this, executor, io) {
-      /**
+      /*
        * Netty closes a loop's channels only if it sees the shutdown before it runs its tasks. A
        * shutdown that begins during a task would leave them open for the life of the process.
        */

@@ -30,13 +30,13 @@ public abstract class ForwardingChannel extends ManagedChannel {
 
   @Override
   public ManagedChannel shutdown() {
-    var unused = channel.shutdown();
+    var _ = channel.shutdown();
     return this;
   }
 
   @Override
   public ManagedChannel shutdownNow() {
-    var unused = channel.shutdownNow();
+    var _ = channel.shutdownNow();
     return this;
   }
 

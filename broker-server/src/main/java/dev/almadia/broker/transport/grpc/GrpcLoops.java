@@ -82,7 +82,7 @@ public final class GrpcLoops implements AutoCloseable {
     Deadline until = Deadline.after(CLOSE_MS, TimeUnit.MILLISECONDS);
     try {
       for (ManagedChannel channel : open) {
-        boolean unused =
+        boolean _ =
             channel.awaitTermination(
                 until.timeRemaining(TimeUnit.MILLISECONDS), TimeUnit.MILLISECONDS);
       }

@@ -203,7 +203,7 @@ final class MessageChecksum {
       InputStream present = read;
       if (present == null) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(available());
-        int unused = drainTo(bytes);
+        int _ = drainTo(bytes);
         present = new ByteArrayInputStream(bytes.toByteArray());
         read = present;
       }
@@ -290,7 +290,7 @@ final class MessageChecksum {
 
     /** Whether the checksum is there and right; the parser may have stopped before the end. */
     private boolean isSound() throws IOException {
-      long unused = skip(left);
+      long _ = skip(left);
       byte[] end = stream.readNBytes(BYTES + 1);
       int value = (int) crc.getValue();
       return left == 0

@@ -119,7 +119,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
       release(victim);
       refused.add(victim);
     }
-    return refused;
+    return Collections.unmodifiableList(refused);
   }
 
   private void enter(Arrival arrival) {

@@ -43,14 +43,13 @@ final class ApiDescription {
         .collect(
             Collectors.groupingBy(
                 rpc -> rpc.schema().getService(), LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (schema, members) -> {
-              JsonObject service = description.named(schema.getFullName(), schema);
-              JsonArray methods = new JsonArray();
-              members.forEach(rpc -> methods.add(description.method(rpc)));
-              service.add("methods", methods);
-              services.add(service);
-            });
+        .forEach((schema, members) -> {
+          JsonObject service = description.named(schema.getFullName(), schema);
+          JsonArray methods = new JsonArray();
+          members.forEach(rpc -> methods.add(description.method(rpc)));
+          service.add("methods", methods);
+          services.add(service);
+        });
     JsonObject api = new JsonObject();
     api.add("services", services);
     api.add("messages", description.messages);

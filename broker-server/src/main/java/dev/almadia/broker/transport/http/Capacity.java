@@ -136,11 +136,10 @@ final class Capacity {
   }
 
   private Optional<HttpConnection> firstOfLargest(Stream<HttpConnection> candidates) {
-    return candidates.reduce(
-        (first, next) ->
-            Objects.equals(open.get(first), open.get(next)) || weightOf(first) >= weightOf(next)
-                ? first
-                : next);
+    return candidates.reduce((first, next) ->
+        Objects.equals(open.get(first), open.get(next)) || weightOf(first) >= weightOf(next)
+            ? first
+            : next);
   }
 
   private long weightOf(HttpConnection connection) {

@@ -155,19 +155,17 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
 
   @Override
   public void request(int messages) {
-    exchange.execute(
-        () -> {
-          ByteString request = undelivered;
-          undelivered = null;
-          if (request != null && !isEnded) {
-            context.run(
-                () -> {
-                  listener.onMessage(getMethodDescriptor().parseRequest(request.newInput()));
-                  listener.onHalfClose();
-                  listener.onReady();
-                });
-          }
+    exchange.execute(() -> {
+      ByteString request = undelivered;
+      undelivered = null;
+      if (request != null && !isEnded) {
+        context.run(() -> {
+          listener.onMessage(getMethodDescriptor().parseRequest(request.newInput()));
+          listener.onHalfClose();
+          listener.onReady();
         });
+      }
+    });
   }
 
   /** The public services send no metadata besides error details. */
@@ -183,12 +181,11 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
     }
     int bytes = message.size();
     unsentBytes.addAndGet(bytes);
-    exchange.execute(
-        () -> {
-          if (!isEnded) {
-            receiver.onMessage(message, () -> sent(bytes));
-          }
-        });
+    exchange.execute(() -> {
+      if (!isEnded) {
+        receiver.onMessage(message, () -> sent(bytes));
+      }
+    });
   }
 
   private ByteString serialize(R response) {
@@ -224,20 +221,19 @@ final class HttpCall<Q, R> extends ServerCall<Q, R> {
       exchange.execute(() -> cancel(full));
       return;
     }
-    exchange.execute(
-        () -> {
-          boolean isBinary = exchange.request().contentType().endsWith("proto");
-          try {
-            heap.expectPeak((long) reserved * (isBinary ? 1 : HeapUse.JSON_COPIES));
-          } catch (HttpFailure full) {
-            cancel(full);
-          }
-          heap.release(reserved);
-          if (response != null && !isEnded) {
-            receiver.onMessage(response, () -> {});
-          }
-          end(listener::onComplete, status.isOk() ? null : HttpFailure.of(status, trailers));
-        });
+    exchange.execute(() -> {
+      boolean isBinary = exchange.request().contentType().endsWith("proto");
+      try {
+        heap.expectPeak((long) reserved * (isBinary ? 1 : HeapUse.JSON_COPIES));
+      } catch (HttpFailure full) {
+        cancel(full);
+      }
+      heap.release(reserved);
+      if (response != null && !isEnded) {
+        receiver.onMessage(response, () -> {});
+      }
+      end(listener::onComplete, status.isOk() ? null : HttpFailure.of(status, trailers));
+    });
   }
 
   private void cancel(HttpFailure failure) {

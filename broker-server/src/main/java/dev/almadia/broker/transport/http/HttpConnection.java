@@ -221,7 +221,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
           }
         };
     admission = route.admission();
-    var unused = admission.whenComplete((result, thrown) -> onLoop(resume));
+    var _ = admission.whenComplete((result, thrown) -> onLoop(resume));
   }
 
   private void beginBody(Exchange current, HttpRequest head, Routes.Route route) {
@@ -243,7 +243,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     enter(State.BODY);
     if (HttpUtil.is100ContinueExpected(head)) {
-      var unused =
+      var _ =
           channel.writeAndFlush(
               new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
@@ -275,31 +275,27 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   void write(@Nullable HttpResponse head, byte[] bytes, boolean isLast, Runnable written) {
     Exchange current = exchange;
     capacity.beginWrite(this, bytes.length + (current == null ? 0 : current.unsentBytes().get()));
-    onLoop(
-        () -> {
-          closeIfReaderLeft();
-          closeAfter(times.unreadMs());
-          if (head != null) {
-            var unused = channel.write(head);
-          }
-          ByteBuf content = Unpooled.wrappedBuffer(bytes);
-          var unused =
-              channel
-                  .writeAndFlush(
-                      isLast
-                          ? new DefaultLastHttpContent(content)
-                          : new DefaultHttpContent(content))
-                  .addListener(
-                      result -> {
-                        capacity.endWrite(this);
-                        closeAfter(0);
-                        if (result.isSuccess()) {
-                          written.run();
-                        } else {
-                          close();
-                        }
-                      });
-        });
+    onLoop(() -> {
+      closeIfReaderLeft();
+      closeAfter(times.unreadMs());
+      if (head != null) {
+        var _ = channel.write(head);
+      }
+      ByteBuf content = Unpooled.wrappedBuffer(bytes);
+      var _ =
+          channel
+              .writeAndFlush(
+                  isLast ? new DefaultLastHttpContent(content) : new DefaultHttpContent(content))
+              .addListener(result -> {
+                capacity.endWrite(this);
+                closeAfter(0);
+                if (result.isSuccess()) {
+                  written.run();
+                } else {
+                  close();
+                }
+              });
+    });
   }
 
   /** Goes on after a response has left. */
@@ -309,7 +305,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (!keepAlive) {
       // A close with unread input resets the connection, and the client may lose the response.
       SslHandler tls = channel.pipeline().get(SslHandler.class);
-      var unused = tls == null ? channel.shutdownOutput() : tls.closeOutbound();
+      var _ = tls == null ? channel.shutdownOutput() : tls.closeOutbound();
     }
     process();
   }
@@ -353,7 +349,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     capacity.remove(this);
     quota.close();
     // A check of credentials keeps its request beyond the connection's end.
-    var unused = admission.whenComplete((result, thrown) -> headerMemory.close());
+    var _ = admission.whenComplete((result, thrown) -> headerMemory.close());
   }
 
   @Override
@@ -367,7 +363,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   void close() {
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   /** Runs a task on the event loop, unless the port is closed. Any thread. */

@@ -33,11 +33,10 @@ public record HttpSecurity(
   /** Finds the caller before the body is stored or parsed. */
   CompletableFuture<?> admitCall(Exchange exchange) {
     return callerOf(exchange)
-        .thenAccept(
-            caller -> {
-              exchange.identify(caller);
-              exchange.checkBodySize(exchange.request().declaredBytes());
-            });
+        .thenAccept(caller -> {
+          exchange.identify(caller);
+          exchange.checkBodySize(exchange.request().declaredBytes());
+        });
   }
 
   /** Unless security is enforced, the RPC's gate audits bad credentials. */
@@ -64,17 +63,15 @@ public record HttpSecurity(
         session != null || exchange.connection().address().getAddress().isLoopbackAddress();
     return access
         .identify(exchange.authorization(), session, origin)
-        .thenAccept(
-            identity -> {
-              Caller caller = identity.isRefused() ? Caller.ANONYMOUS : identity.value();
-              var verdict =
-                  access
-                      .verifyCredentials(identity, isPrivate)
-                      .then(
-                          ok -> access.verify(caller, Permission.PERMISSION_CLUSTER_DESCRIBE, ""));
-              access.enforce(verdict, caller, origin).require();
-              exchange.identify(caller);
-            });
+        .thenAccept(identity -> {
+          Caller caller = identity.isRefused() ? Caller.ANONYMOUS : identity.value();
+          var verdict =
+              access
+                  .verifyCredentials(identity, isPrivate)
+                  .then(ok -> access.verify(caller, Permission.PERMISSION_CLUSTER_DESCRIBE, ""));
+          access.enforce(verdict, caller, origin).require();
+          exchange.identify(caller);
+        });
   }
 
   /** An RPC has the same name in the audit log on both ports. */

@@ -205,7 +205,7 @@ final class JsonMessages {
   private static Message prototype(Descriptor type) {
     return PROTOTYPES.computeIfAbsent(
         type,
-        unused -> {
+        _ -> {
           String name = type.getFile().getOptions().getJavaPackage() + "." + type.getName();
           try {
             return (Message) Class.forName(name).getMethod("getDefaultInstance").invoke(null);

@@ -70,10 +70,9 @@ final class KeptHeaders {
         isQuoted ? value.substring(1, value.length() - 1).replaceAll("\\\\(.)", "$1") : value;
     return ESCAPE
         .matcher(plain)
-        .replaceAll(
-            escape ->
-                Matcher.quoteReplacement(
-                    Character.toString(Integer.parseInt(escape.group().substring(1), 16))));
+        .replaceAll(escape ->
+            Matcher.quoteReplacement(
+                Character.toString(Integer.parseInt(escape.group().substring(1), 16))));
   }
 
   /** Each character of the value stands for one byte. */

@@ -183,7 +183,7 @@ final class LoginRoutes {
   }
 
   private <T> void then(CompletableFuture<T> pending, Consumer<T> next) {
-    var unused =
+    var _ =
         pending.whenComplete(
             (result, thrown) -> exchange.execute(() -> next.accept(pending.join())));
   }

@@ -58,17 +58,16 @@ final class MonitoringRoutes {
     if (!scrapes.tryTake(principal, 1)) {
       throw HttpFailure.of(Errors.throttled("queue of scrapes", scrapes.limit()));
     }
-    scraper.execute(
-        () -> {
-          scrapes.release(principal, 1);
-          try {
-            exchange.respond(
-                HttpResponseStatus.OK,
-                PROMETHEUS_TEXT,
-                content.metrics().apply(legacy).getBytes(StandardCharsets.UTF_8));
-          } catch (RuntimeException e) {
-            exchange.fail(e);
-          }
-        });
+    scraper.execute(() -> {
+      scrapes.release(principal, 1);
+      try {
+        exchange.respond(
+            HttpResponseStatus.OK,
+            PROMETHEUS_TEXT,
+            content.metrics().apply(legacy).getBytes(StandardCharsets.UTF_8));
+      } catch (RuntimeException e) {
+        exchange.fail(e);
+      }
+    });
   }
 }

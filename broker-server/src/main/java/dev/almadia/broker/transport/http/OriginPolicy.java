@@ -123,11 +123,8 @@ final class OriginPolicy {
         || name.startsWith("[")
         || NetUtil.isValidIpV4Address(name)
         || access.hosts().stream()
-            .anyMatch(
-                known ->
-                    known.startsWith("*.")
-                        ? name.endsWith(known.substring(1))
-                        : name.equals(known));
+            .anyMatch(known ->
+                known.startsWith("*.") ? name.endsWith(known.substring(1)) : name.equals(known));
   }
 
   /** Images, scripts and frames are requested without Origin. Links from other sites may pass. */

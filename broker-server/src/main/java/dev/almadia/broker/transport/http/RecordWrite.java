@@ -133,7 +133,7 @@ final class RecordWrite {
         && storedCount > 0
         && retries++ < RETRIES_MAX) {
       putBack(List.of(batch));
-      var unused =
+      var _ =
           exchange
               .connection()
               .timers()

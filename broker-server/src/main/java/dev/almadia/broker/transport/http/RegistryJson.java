@@ -102,18 +102,15 @@ final class RegistryJson {
     return known.stream()
         .filter(constant -> nameOf(constant).equals(text.toUpperCase(Locale.ROOT)))
         .findFirst()
-        .orElseThrow(
-            () ->
-                RegistryErrors.refusal(
-                    errorCode,
-                    "The "
-                        + field
-                        + " '"
-                        + SafeText.of(text)
-                        + "' is invalid; use one of "
-                        + known.stream()
-                            .map(RegistryJson::nameOf)
-                            .collect(Collectors.joining(", "))));
+        .orElseThrow(() ->
+            RegistryErrors.refusal(
+                errorCode,
+                "The "
+                    + field
+                    + " '"
+                    + SafeText.of(text)
+                    + "' is invalid; use one of "
+                    + known.stream().map(RegistryJson::nameOf).collect(Collectors.joining(", "))));
   }
 
   static String nameOf(Enum<?> constant) {

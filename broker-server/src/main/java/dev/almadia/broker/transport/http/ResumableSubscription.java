@@ -54,14 +54,13 @@ final class ResumableSubscription {
     resumed.putAll(
         Cursor.parse(Cursor.LAST_EVENT_ID, exchange.request().header(Cursor.LAST_EVENT_ID)));
     Consumer<Map<Integer, Long>> subscribe = resolved -> subscribe(resolved, resumed, encoder);
-    resolveStarts(
-        resolved -> {
-          if (request.getPartitionsCount() > 0 || resolved.keySet().containsAll(resumed.keySet())) {
-            subscribe.accept(resolved);
-          } else {
-            catchUp(Collections.max(resumed.keySet()), () -> resolveStarts(subscribe));
-          }
-        });
+    resolveStarts(resolved -> {
+      if (request.getPartitionsCount() > 0 || resolved.keySet().containsAll(resumed.keySet())) {
+        subscribe.accept(resolved);
+      } else {
+        catchUp(Collections.max(resumed.keySet()), () -> resolveStarts(subscribe));
+      }
+    });
   }
 
   /**

@@ -146,16 +146,20 @@ final class DataMarshaller implements Marshaller<DataRequest> {
     /** A field of a newer version. */
     private void skip(int tag) throws IOException {
       int type = WireFormat.getTagWireType(tag);
-      if (type == WireFormat.WIRETYPE_VARINT) {
-        while (next() >= 0x80) {}
-      } else if (type == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-        var unused = bytes();
-      } else if (type == WireFormat.WIRETYPE_FIXED32) {
-        var unused = fixed32();
-      } else if (type == WireFormat.WIRETYPE_FIXED64) {
-        var unused = fixed32() + fixed32();
-      } else {
-        throw new InvalidProtocolBufferException("unknown type of field " + type);
+      switch (type) {
+        case WireFormat.WIRETYPE_VARINT -> {
+          while (next() >= 0x80) {}
+        }
+        case WireFormat.WIRETYPE_LENGTH_DELIMITED -> {
+          var _ = bytes();
+        }
+        case WireFormat.WIRETYPE_FIXED32 -> {
+          var _ = fixed32();
+        }
+        case WireFormat.WIRETYPE_FIXED64 -> {
+          var _ = fixed32() + fixed32();
+        }
+        default -> throw new InvalidProtocolBufferException("unknown type of field " + type);
       }
     }
   }

@@ -239,7 +239,7 @@ final class OutboundPeer {
 
   private void later(Runnable task, long delayMs) {
     try {
-      var unused = timers.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+      var _ = timers.schedule(task, delayMs, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       // The broker is closing, and the timers went first: end what is open, start nothing.
       closed = true;

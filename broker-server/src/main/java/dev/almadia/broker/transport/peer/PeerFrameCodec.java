@@ -238,14 +238,13 @@ public final class PeerFrameCodec {
       header.getBeatsList().forEach(this::readBeats);
       List<Leadership> leaderships =
           header.getLeadershipsList().stream()
-              .map(
-                  l ->
-                      new Leadership(
-                          l.getGroupId(),
-                          l.getTerm(),
-                          l.getLeaderBrokerId(),
-                          l.getSleepIndex(),
-                          l.getInSyncReplicaIdsList()))
+              .map(l ->
+                  new Leadership(
+                      l.getGroupId(),
+                      l.getTerm(),
+                      l.getLeaderBrokerId(),
+                      l.getSleepIndex(),
+                      l.getInSyncReplicaIdsList()))
               .toList();
       PeerBatch.Synced synced = new PeerBatch.Synced(header.getRunId(), header.getSyncedRound());
       DiskReport disk = header.hasDisk() ? DiskReportCodec.decode(header.getDisk()) : null;

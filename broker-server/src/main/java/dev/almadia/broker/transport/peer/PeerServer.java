@@ -85,7 +85,7 @@ final class PeerServer implements BindableService {
     // Set by whichever thread ends the stream first; the others do nothing then.
     private volatile boolean ended;
 
-    Inbound(Lane lane, Shape<Q, R> shape, StreamObserver<R> answers) {
+    private Inbound(Lane lane, Shape<Q, R> shape, StreamObserver<R> answers) {
       this.lane = lane;
       this.shape = shape;
       this.answers = answers;

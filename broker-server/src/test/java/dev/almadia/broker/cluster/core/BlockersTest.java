@@ -47,10 +47,9 @@ class BlockersTest {
 
     assertThat(Operations.list(cluster.image, cluster.facts(), true, Long.MAX_VALUE))
         .hasSize(2)
-        .allSatisfy(
-            operation ->
-                assertThat(operation.getBlockersList())
-                    .anyMatch(one -> one.getCode().equals("NOT_ENOUGH_BROKERS")));
+        .allSatisfy(operation ->
+            assertThat(operation.getBlockersList())
+                .anyMatch(one -> one.getCode().equals("NOT_ENOUGH_BROKERS")));
   }
 
   @Test

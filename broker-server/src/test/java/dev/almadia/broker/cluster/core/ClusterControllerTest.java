@@ -223,10 +223,9 @@ class ClusterControllerTest {
       assertThat(Operations.progress(cluster.image, cluster.facts(), operation).blockers())
           .as("seed %d: %s of %s", seed, operation.kind(), operation.resource())
           .isNotEmpty()
-          .allMatch(
-              blocker ->
-                  List.of("NO_LEADER", "NOT_ENOUGH_BROKERS", "TARGET_NOT_ACTIVE", "ONLY_REPLICA")
-                      .contains(blocker.getCode()));
+          .allMatch(blocker ->
+              List.of("NO_LEADER", "NOT_ENOUGH_BROKERS", "TARGET_NOT_ACTIVE", "ONLY_REPLICA")
+                  .contains(blocker.getCode()));
     }
   }
 

@@ -62,13 +62,12 @@ class ClusterEventsTest {
 
     assertThat(ClusterEvents.between(all, without))
         .singleElement()
-        .satisfies(
-            event -> {
-              assertThat(event.getType()).isEqualTo("BROKER_DOWN");
-              assertThat(event.getResource()).isEqualTo("brokers/3");
-              assertThat(event.getText()).isEqualTo("broker 3 cannot be reached");
-              assertThat(event.getRevision()).isZero();
-            });
+        .satisfies(event -> {
+          assertThat(event.getType()).isEqualTo("BROKER_DOWN");
+          assertThat(event.getResource()).isEqualTo("brokers/3");
+          assertThat(event.getText()).isEqualTo("broker 3 cannot be reached");
+          assertThat(event.getRevision()).isZero();
+        });
     assertThat(ClusterEvents.between(without, all))
         .extracting(ClusterEvent::getType)
         .containsExactly("BROKER_UP");

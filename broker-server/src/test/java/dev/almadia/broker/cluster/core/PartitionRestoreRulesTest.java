@@ -120,15 +120,13 @@ class PartitionRestoreRulesTest {
 
     assertThat(partition(twice, 0).topic().config().getRestoredFrom().getPartitionsList())
         .singleElement()
-        .satisfies(
-            source -> {
-              assertThat(source.getGroupId())
-                  .isEqualTo(partition(once, 0).partition().raftGroupId());
-              assertThat(source.getStartTerm())
-                  .isGreaterThan(
-                      TopicTiering.restoreInPlace(partition(once, 0).topic().config(), 0)
-                          .getStartTerm());
-            });
+        .satisfies(source -> {
+          assertThat(source.getGroupId()).isEqualTo(partition(once, 0).partition().raftGroupId());
+          assertThat(source.getStartTerm())
+              .isGreaterThan(
+                  TopicTiering.restoreInPlace(partition(once, 0).topic().config(), 0)
+                      .getStartTerm());
+        });
   }
 
   @Test
@@ -142,9 +140,8 @@ class PartitionRestoreRulesTest {
         Images.apply(before, restore(before, 1, Map.of("behind", 5L, "ahead", 99L)));
 
     assertThat(after.queueGroups().values())
-        .map(
-            group ->
-                group.getQueues(0).getStartsList().stream().map(QueueStart::getOffset).toList())
+        .map(group ->
+            group.getQueues(0).getStartsList().stream().map(QueueStart::getOffset).toList())
         .containsExactly(List.of(2L, 10L), List.of(2L, 5L), List.of(2L, 2L));
   }
 

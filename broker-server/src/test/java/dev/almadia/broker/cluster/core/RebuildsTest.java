@@ -233,10 +233,9 @@ class RebuildsTest {
       assertThat(cluster.image.runningOperations()).as("seed %d", seed).isEmpty();
       assertThat(partitions())
           .as("seed %d", seed)
-          .allMatch(
-              one ->
-                  one.isSettled()
-                      && one.replicas().stream().map(id -> (id - 1) / 2).distinct().count() == 3);
+          .allMatch(one ->
+              one.isSettled()
+                  && one.replicas().stream().map(id -> (id - 1) / 2).distinct().count() == 3);
       begun += operations().size();
     }
     assertThat(begun).isGreaterThan(10);

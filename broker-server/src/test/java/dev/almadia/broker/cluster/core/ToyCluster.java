@@ -90,11 +90,9 @@ final class ToyCluster {
     NavigableMap<Integer, ClusterFacts.Link> links = new TreeMap<>();
     since.forEach((id, at) -> links.put(id, new ClusterFacts.Link(alive.contains(id), at)));
     NavigableMap<Long, RaftGroupReport> reports = new TreeMap<>();
-    leaders.forEach(
-        (group, leader) ->
-            reports.put(
-                group,
-                new RaftGroupReport(leader, configs.get(group), 100, followers(group), 1000)));
+    leaders.forEach((group, leader) ->
+        reports.put(
+            group, new RaftGroupReport(leader, configs.get(group), 100, followers(group), 1000)));
     return new ClusterFacts(nowMillis, nowMillis, links, leaders, reports);
   }
 
@@ -223,10 +221,9 @@ final class ToyCluster {
     boolean isMinority =
         configs.values().stream()
             .map(GroupConfig::voters)
-            .allMatch(
-                voters ->
-                    voters.stream().noneMatch(id -> ReplicaId.broker(id) == broker)
-                        || voters.size() > 2);
+            .allMatch(voters ->
+                voters.stream().noneMatch(id -> ReplicaId.broker(id) == broker)
+                    || voters.size() > 2);
     return isMinority
         && alive.containsAll(image.brokers().keySet())
         && image.metadataGroup().isSettled()

@@ -117,10 +117,9 @@ class AdmissionTest {
   @Test
   void proposalsInFlightAndUnstoredMembersCountUntilTheyEnd() {
     List<Admission> inFlight = new ArrayList<>();
-    fill(
-        n ->
-            inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), LEVEL))
-                && inFlight.get(n).draft(0, 0) != null);
+    fill(n ->
+        inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), LEVEL))
+            && inFlight.get(n).draft(0, 0) != null);
     inFlight.forEach(Admission::end);
     KafkaCoordinator leader = new KafkaCoordinator(machine, topic -> true, () -> nowMs);
 
@@ -134,10 +133,9 @@ class AdmissionTest {
   @Test
   void kafkasLimitsOfBytesNoLongerApplyToTheWholeCoordinator() {
     start(1 << 30, new byte[0]);
-    fill(
-        n ->
-            passes("ads", commit("run-" + n, 1_000, NOTE))
-                && machine.groupBytes() < FrozenLimits.KAFKA_JOIN_BYTES_MAX);
+    fill(n ->
+        passes("ads", commit("run-" + n, 1_000, NOTE))
+            && machine.groupBytes() < FrozenLimits.KAFKA_JOIN_BYTES_MAX);
 
     assertThat(run("shop", heartbeat("billing", "a")).getKafka().getError()).isZero();
     assertThat(
@@ -322,11 +320,10 @@ class AdmissionTest {
     assertThat(machine.transactions().hasEvictable(nowMs)).isTrue();
 
     var close = GroupCommand.newBuilder().setClose(CloseTransactions.newBuilder().setTimeMs(nowMs));
-    fill(
-        n ->
-            machine.isShortOfOutcomes()
-                && machine.transactions().hasEvictable(nowMs)
-                && passes("", close));
+    fill(n ->
+        machine.isShortOfOutcomes()
+            && machine.transactions().hasEvictable(nowMs)
+            && passes("", close));
 
     assertThat(memory.of(Bound.TRANSACTIONS).admits("topic orders", 50_000)).isTrue();
     assertThat(machine.transactions().kafka().ids().find("run-4999")).isNotNull();
@@ -356,15 +353,14 @@ class AdmissionTest {
     start(1L << 30, Map.of(), new byte[0]);
 
     int commits =
-        fill(
-            n -> {
-              GroupCommand.Builder command = decide(n);
-              var part = command.getCommitTransactionBuilder().addPartsBuilder().setParticipant(7);
-              for (int batch = 0; batch < 100; batch++) {
-                part.addRangesBuilder().setTerm(1).setIndex(100L * n + batch).setRecordCount(1);
-              }
-              return passes("", command);
-            });
+        fill(n -> {
+          GroupCommand.Builder command = decide(n);
+          var part = command.getCommitTransactionBuilder().addPartsBuilder().setParticipant(7);
+          for (int batch = 0; batch < 100; batch++) {
+            part.addRangesBuilder().setTerm(1).setIndex(100L * n + batch).setRecordCount(1);
+          }
+          return passes("", command);
+        });
 
     assertThat(100 * commits).isEqualTo(50_000);
   }
@@ -454,11 +450,10 @@ class AdmissionTest {
   private static GroupCommand.Builder commit(String group, int partitions, String note) {
     GroupCommand.Builder command = GroupCommand.newBuilder().setGroup(group);
     IntStream.range(0, partitions)
-        .forEach(
-            n ->
-                command
-                    .getCommitBuilder()
-                    .addOffsets(ToyCoordinator.offset(n, 0, 1).toBuilder().setNote(note)));
+        .forEach(n ->
+            command
+                .getCommitBuilder()
+                .addOffsets(ToyCoordinator.offset(n, 0, 1).toBuilder().setNote(note)));
     return command;
   }
 

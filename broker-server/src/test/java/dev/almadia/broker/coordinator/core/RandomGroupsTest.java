@@ -188,17 +188,16 @@ class RandomGroupsTest {
     if (group != null) {
       group
           .getMembersList()
-          .forEach(
-              member -> {
-                String id = member.getJoin().getMemberId();
-                for (MemberPartition its : has(id)) {
-                  int partition = its.getSource().getPartition();
-                  assertThat(owned.add(partition)).as("%s has two owners", partition).isTrue();
-                  now.put(
-                      its.getPartitionSessionId(),
-                      id + "/" + member.getMemberEpoch() + "/" + partition);
-                }
-              });
+          .forEach(member -> {
+            String id = member.getJoin().getMemberId();
+            for (MemberPartition its : has(id)) {
+              int partition = its.getSource().getPartition();
+              assertThat(owned.add(partition)).as("%s has two owners", partition).isTrue();
+              now.put(
+                  its.getPartitionSessionId(),
+                  id + "/" + member.getMemberEpoch() + "/" + partition);
+            }
+          });
     }
     holders.keySet().stream().filter(id -> !now.containsKey(id)).forEach(ended::add);
     assertThat(now.keySet()).as("no session begins again").noneMatch(ended::contains);
@@ -214,9 +213,8 @@ class RandomGroupsTest {
       }
     }
     if (!mayGoBack) {
-      before.forEach(
-          (partition, offset) ->
-              assertThat(committed.get(partition)).isGreaterThanOrEqualTo(offset));
+      before.forEach((partition, offset) ->
+          assertThat(committed.get(partition)).isGreaterThanOrEqualTo(offset));
     }
   }
 
@@ -224,12 +222,11 @@ class RandomGroupsTest {
   private List<MemberPartition> has(String member) {
     return toy.record().getPartitionsList().stream()
         .filter(partition -> partition.getMemberId().equals(member))
-        .map(
-            partition ->
-                MemberPartition.newBuilder()
-                    .setSource(partition.getSource())
-                    .setPartitionSessionId(partition.getPartitionSessionId())
-                    .build())
+        .map(partition ->
+            MemberPartition.newBuilder()
+                .setSource(partition.getSource())
+                .setPartitionSessionId(partition.getPartitionSessionId())
+                .build())
         .toList();
   }
 

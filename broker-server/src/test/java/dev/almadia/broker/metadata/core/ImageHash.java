@@ -51,11 +51,10 @@ public final class ImageHash {
     hash.add(image.givenUp().size());
     image
         .givenUp()
-        .forEach(
-            (broker, disks) -> {
-              hash.add(broker).add(disks.size());
-              disks.forEach(hash::add);
-            });
+        .forEach((broker, disks) -> {
+          hash.add(broker).add(disks.size());
+          disks.forEach(hash::add);
+        });
     image.formerDisks().forEach(disk -> hash.add(disk.toString()));
     hash.addFeatureLevel(image);
     hash.addSecurity(image);

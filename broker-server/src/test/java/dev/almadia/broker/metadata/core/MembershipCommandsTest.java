@@ -68,12 +68,11 @@ class MembershipCommandsTest {
     assertThat(image.metadataGroup().leaving()).containsExactly(2);
     assertThat(image.runningOperations())
         .singleElement()
-        .satisfies(
-            operation -> {
-              assertThat(operation.kind()).isEqualTo(OperationKind.RESEED);
-              assertThat(operation.resource()).isEqualTo("brokers/2");
-              assertThat(operation.total()).isEqualTo(2);
-            });
+        .satisfies(operation -> {
+          assertThat(operation.kind()).isEqualTo(OperationKind.RESEED);
+          assertThat(operation.resource()).isEqualTo("brokers/2");
+          assertThat(operation.total()).isEqualTo(2);
+        });
 
     image = Images.register(image, 2, "yet another disk", "");
 

@@ -259,16 +259,15 @@ class MetadataImagesTest {
     Map<Long, String> owners = new TreeMap<>();
     image
         .topics()
-        .forEach(
-            (name, topic) -> {
-              for (int i = 0; i < topic.partitions().size(); i++) {
-                PartitionImage partition = topic.partitions().get(i);
-                assertThat(partition.partition()).isEqualTo(i);
-                assertThat(owners.put(partition.raftGroupId(), name)).isNull();
-                assertThat(image.partitionOf(partition.raftGroupId()).topic()).isSameAs(topic);
-                assertThat(partition.raftGroupId()).isLessThan(image.nextRaftGroupId());
-              }
-            });
+        .forEach((name, topic) -> {
+          for (int i = 0; i < topic.partitions().size(); i++) {
+            PartitionImage partition = topic.partitions().get(i);
+            assertThat(partition.partition()).isEqualTo(i);
+            assertThat(owners.put(partition.raftGroupId(), name)).isNull();
+            assertThat(image.partitionOf(partition.raftGroupId()).topic()).isSameAs(topic);
+            assertThat(partition.raftGroupId()).isLessThan(image.nextRaftGroupId());
+          }
+        });
     assertThat(image.partitionsByRaftGroup().keySet()).isEqualTo(owners.keySet());
   }
 

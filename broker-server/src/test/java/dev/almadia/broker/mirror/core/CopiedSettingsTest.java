@@ -19,7 +19,8 @@ class CopiedSettingsTest {
       """
       config { retention_time_ms: 5000 retention_group: 'billing' tiering: TIERING_ON max_batch_bytes: 4096 }
       labels { key: 'team' value: 'a' } labels { key: 'kafka.cleanup.policy' value: 'compact' }
-      labels { key: 'kafka.remote.storage.enable' value: 'true' }""";
+      labels { key: 'kafka.remote.storage.enable' value: 'true' }\
+      """;
   private static final String HERE =
       "config { dedup_window_ms: 1000 compaction: COMPACTION_ON tiering_lag_ms: 7 } labels { key: 'site' value: 'b' }";
 

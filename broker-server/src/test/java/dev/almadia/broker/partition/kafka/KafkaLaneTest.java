@@ -101,12 +101,11 @@ class KafkaLaneTest {
               new CompletableFuture<>());
       request
           .answer()
-          .thenAccept(
-              answer ->
-                  answers.add(
-                      answer.isRefused()
-                          ? Failures.nameOf(answer.error())
-                          : "" + answer.value().getFirstOffset()));
+          .thenAccept(answer ->
+              answers.add(
+                  answer.isRefused()
+                      ? Failures.nameOf(answer.error())
+                      : "" + answer.value().getFirstOffset()));
       lane.add(
           request, new KafkaChecks.Accepted(request.batch(), new KafkaBatchCheck.Valid(1, false)));
     }

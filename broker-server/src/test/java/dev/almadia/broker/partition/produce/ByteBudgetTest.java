@@ -237,12 +237,9 @@ class ByteBudgetTest {
 
   private void floodFromAHundredConnections(ByteBudget shared) {
     IntStream.range(0, 100)
-        .forEach(
-            i ->
-                shared.take(
-                    new ByteBudget.Client("flood", i),
-                    1 << 20,
-                    () -> taken.add(String.valueOf(i))));
+        .forEach(i ->
+            shared.take(
+                new ByteBudget.Client("flood", i), 1 << 20, () -> taken.add(String.valueOf(i))));
   }
 
   @Test

@@ -235,10 +235,9 @@ class CompressionTest {
       for (int count : new int[] {20, 3_000}) {
         RecordSet.Builder set = RecordSet.newBuilder();
         IntStream.range(0, count)
-            .forEach(
-                i ->
-                    set.addRecords(
-                        Record.newBuilder().setKey(utf8("k" + i % 11)).setValue(utf8("v" + i))));
+            .forEach(i ->
+                set.addRecords(
+                    Record.newBuilder().setKey(utf8("k" + i % 11)).setValue(utf8("v" + i))));
         List<PartitionResult> results =
             ProducerServiceGrpc.newBlockingStub(channel(2))
                 .produce(

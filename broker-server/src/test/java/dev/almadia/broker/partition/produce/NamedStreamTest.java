@@ -261,24 +261,23 @@ class NamedStreamTest {
                   NamedStream.batch(12, 1).setExpectedNextOffset(11)),
               ErrorReason.ERROR_REASON_EXPECTED_OFFSET_MISMATCH,
               List.of(batch(0, 12, 1).setExpectedNextOffset(10)));
-      refused.forEach(
-          (reason, batches) -> {
-            for (ProduceStreamBatch.Builder bad : batches) {
-              NamedStream stream =
-                  NamedStream.open(
-                      cluster,
-                      1,
-                      ProduceStreamOpen.newBuilder()
-                          .setProducerId("p")
-                          .addPartitions(1)
-                          .addPartitions(0));
-              stream.send(batch(0, 1, 6));
-              stream.send(batch(0, 7, 5));
-              stream.send(bad);
-              assertThat(stream.awaitRefusal(reason)).containsEntry("batch_id", "3");
-              assertThat(stream.ackCount()).isEqualTo(2);
-            }
-          });
+      refused.forEach((reason, batches) -> {
+        for (ProduceStreamBatch.Builder bad : batches) {
+          NamedStream stream =
+              NamedStream.open(
+                  cluster,
+                  1,
+                  ProduceStreamOpen.newBuilder()
+                      .setProducerId("p")
+                      .addPartitions(1)
+                      .addPartitions(0));
+          stream.send(batch(0, 1, 6));
+          stream.send(batch(0, 7, 5));
+          stream.send(bad);
+          assertThat(stream.awaitRefusal(reason)).containsEntry("batch_id", "3");
+          assertThat(stream.ackCount()).isEqualTo(2);
+        }
+      });
       assertThat(log(cluster, 0)).isEqualTo(sequences(1, 11));
       assertThat(log(cluster, 1)).isEmpty();
       assertThat(log(cluster, 2)).isEmpty();

@@ -451,11 +451,10 @@ class NumberedRecordIdTest {
       stream.onNext(ProduceStreamRequest.newBuilder().setBatch(batch).build());
     }
     stream.onCompleted();
-    return acks.done.thenApply(
-        all ->
-            IntStream.range(0, batches.size())
-                .mapToObj(id -> places(all.get(id), batches.get(id).length))
-                .toList());
+    return acks.done.thenApply(all ->
+        IntStream.range(0, batches.size())
+            .mapToObj(id -> places(all.get(id), batches.get(id).length))
+            .toList());
   }
 
   private static final class Acks implements StreamObserver<ProduceStreamResponse> {

@@ -197,16 +197,15 @@ class OpenProducerTest {
       for (int i = 0; i < 6; i++) {
         int broker = 1 + i % 3;
         calls.add(
-            CompletableFuture.supplyAsync(
-                () -> {
-                  try {
-                    return open(cluster, broker, "p").getProducerEpoch();
-                  } catch (StatusRuntimeException e) {
-                    assertThat(Statuses.errorOf(e).reason())
-                        .isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_FENCED);
-                    return 0L;
-                  }
-                }));
+            CompletableFuture.supplyAsync(() -> {
+              try {
+                return open(cluster, broker, "p").getProducerEpoch();
+              } catch (StatusRuntimeException e) {
+                assertThat(Statuses.errorOf(e).reason())
+                    .isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_FENCED);
+                return 0L;
+              }
+            }));
       }
       List<Long> epochs = new ArrayList<>();
       for (CompletableFuture<Long> call : calls) {

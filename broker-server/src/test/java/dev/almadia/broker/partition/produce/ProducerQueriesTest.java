@@ -162,12 +162,11 @@ class ProducerQueriesTest {
     long epoch = open("pruned", "writer");
     ProducerToDelete[] listed =
         list(1, "pruned", 0, "").getProducersList().stream()
-            .map(
-                one ->
-                    named(one.getProducerId()).toBuilder()
-                        .setMaxEpoch(one.getProducerEpoch())
-                        .setMaxTimeMs(one.getLastAppendTimeMs())
-                        .build())
+            .map(one ->
+                named(one.getProducerId()).toBuilder()
+                    .setMaxEpoch(one.getProducerEpoch())
+                    .setMaxTimeMs(one.getLastAppendTimeMs())
+                    .build())
             .toArray(ProducerToDelete[]::new);
     open("pruned", "opened");
     produce("pruned", "writer", 4, epoch, 1);

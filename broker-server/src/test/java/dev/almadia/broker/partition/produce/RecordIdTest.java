@@ -264,11 +264,10 @@ class RecordIdTest {
           int broker = 1 + i % 3;
           boolean both = i % 2 == 0;
           answers.add(
-              CompletableFuture.supplyAsync(
-                  () ->
-                      both
-                          ? each(produce(cluster, broker, request("ids", a, b)), 2)
-                          : each(produce(cluster, broker, request("ids", b, a)), 2)));
+              CompletableFuture.supplyAsync(() ->
+                  both
+                      ? each(produce(cluster, broker, request("ids", a, b)), 2)
+                      : each(produce(cluster, broker, request("ids", b, a)), 2)));
         }
         List<String> heard = new ArrayList<>();
         for (int i = 0; i < 9; i++) {
@@ -427,14 +426,13 @@ class RecordIdTest {
   private static void awaitSeen(TestCluster cluster, String topic, long windowMs) {
     for (int broker : cluster.running()) {
       await()
-          .until(
-              () ->
-                  TopicServiceGrpc.newBlockingStub(cluster.channel(broker))
-                          .getTopic(GetTopicRequest.newBuilder().setTopic(topic).build())
-                          .getTopic()
-                          .getConfig()
-                          .getDedupWindowMs()
-                      == windowMs);
+          .until(() ->
+              TopicServiceGrpc.newBlockingStub(cluster.channel(broker))
+                      .getTopic(GetTopicRequest.newBuilder().setTopic(topic).build())
+                      .getTopic()
+                      .getConfig()
+                      .getDedupWindowMs()
+                  == windowMs);
     }
   }
 

@@ -175,16 +175,15 @@ class RoutedStreamTest {
               List.of(batch(3, 3, 3), batch(1, 0)),
               ErrorReason.ERROR_REASON_PRODUCER_NUMBERING_MIXED,
               List.of(batch(4, 0).setPartition(0)));
-      refused.forEach(
-          (reason, batches) -> {
-            for (ProduceStreamBatch.Builder bad : batches) {
-              NamedStream stream = NamedStream.open(cluster, 1, "p");
-              stream.send(batch(1, 0, 1, 0));
-              stream.send(bad);
-              assertThat(stream.awaitRefusal(reason)).containsEntry("batch_id", "2");
-              assertThat(stream.ackCount()).isEqualTo(1);
-            }
-          });
+      refused.forEach((reason, batches) -> {
+        for (ProduceStreamBatch.Builder bad : batches) {
+          NamedStream stream = NamedStream.open(cluster, 1, "p");
+          stream.send(batch(1, 0, 1, 0));
+          stream.send(bad);
+          assertThat(stream.awaitRefusal(reason)).containsEntry("batch_id", "2");
+          assertThat(stream.ackCount()).isEqualTo(1);
+        }
+      });
       assertThat(log(cluster, 0)).containsExactly("1", "3");
       assertThat(log(cluster, 3)).isEmpty();
     }

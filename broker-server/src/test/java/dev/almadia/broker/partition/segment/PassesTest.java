@@ -72,10 +72,8 @@ class PassesTest {
     write("local", "key", "old", "new");
     write("tiered", "key", "old", "new");
     await()
-        .until(
-            () ->
-                BrokerClusterTest.partition(cluster.channel(1), "tiered", 0).getUploadedBytes()
-                    > 0);
+        .until(() ->
+            BrokerClusterTest.partition(cluster.channel(1), "tiered", 0).getUploadedBytes() > 0);
 
     blockUploads();
     Future<?> waiting =

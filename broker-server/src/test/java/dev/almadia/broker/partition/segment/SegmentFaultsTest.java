@@ -266,10 +266,9 @@ class SegmentFaultsTest {
     Files.delete(segmentOf(1));
 
     await()
-        .until(
-            () ->
-                refusalOf(() -> BrokerClusterTest.fetch(cluster.channel(1), TOPIC, 0))
-                    == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
+        .until(() ->
+            refusalOf(() -> BrokerClusterTest.fetch(cluster.channel(1), TOPIC, 0))
+                == ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     assertThat(refusalOf(this::latest)).isEqualTo(ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     assertThat(health().getFindingsList()).extracting(Finding::getCode).contains("SEGMENT_LOST");
     Gauge lost = cluster.runningBroker(1).meters().get("almadia.segments.lost").gauge();
@@ -283,10 +282,9 @@ class SegmentFaultsTest {
         .isEqualTo(2);
     assertThat(latest()).isEmpty();
     await()
-        .until(
-            () ->
-                health().getFindingsList().stream()
-                    .noneMatch(finding -> finding.getCode().equals("SEGMENT_LOST")));
+        .until(() ->
+            health().getFindingsList().stream()
+                .noneMatch(finding -> finding.getCode().equals("SEGMENT_LOST")));
     await().until(() -> lost.value() == 0);
   }
 

@@ -187,13 +187,12 @@ class TieredTopicTest {
     cluster.awaitSettled();
     assertThat(refusalOf(this::read).reason()).isEqualTo(ErrorReason.ERROR_REASON_DATA_CORRUPTION);
     await()
-        .until(
-            () ->
-                ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
-                    .withDeadlineAfter(HANG)
-                    .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
-                    .toString()
-                    .contains("OBJECT_LOST"));
+        .until(() ->
+            ClusterServiceGrpc.newBlockingStub(cluster.channel(1))
+                .withDeadlineAfter(HANG)
+                .getClusterHealth(GetClusterHealthRequest.getDefaultInstance())
+                .toString()
+                .contains("OBJECT_LOST"));
 
     var service = ClusterServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(HANG);
     var request = GiveUpBatchesRequest.newBuilder().setTopic(TOPIC).setValidateOnly(true);

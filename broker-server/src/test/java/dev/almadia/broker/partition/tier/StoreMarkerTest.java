@@ -73,19 +73,16 @@ class StoreMarkerTest {
   void aRefusedWriteCountsOnlyIfAnotherBrokerHasWrittenTheMarker() {
     store().create();
     ObjectStoreException refusal = ObjectStoreException.unavailable("429");
-    assertThatThrownBy(
-            () ->
-                write(
-                    (key, content) -> {
-                      throw refusal;
-                    }))
+    assertThatThrownBy(() ->
+            write((key, content) -> {
+              throw refusal;
+            }))
         .isSameAs(refusal);
 
-    write(
-        (key, content) -> {
-          store().put(key, content);
-          throw refusal;
-        });
+    write((key, content) -> {
+      store().put(key, content);
+      throw refusal;
+    });
     assertThat(StoreMarker.isIn(store(), KEYS)).isTrue();
   }
 }

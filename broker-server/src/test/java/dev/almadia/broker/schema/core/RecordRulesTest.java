@@ -365,10 +365,9 @@ class RecordRulesTest {
   private Decision<ByteString> copyOfFirstId(EncodeRequest.Builder request, String json) {
     request.addJson(json.replace('\'', '"')).getOriginsBuilder().addItemsBuilder().setSchemaId(1);
     return RecordEncoder.of(registry, cache, request.build(), config.build())
-        .then(
-            own ->
-                new CopyEncoder(registry, cache, request.build(), config.build(), own)
-                    .encode(0, false));
+        .then(own ->
+            new CopyEncoder(registry, cache, request.build(), config.build(), own)
+                .encode(0, false));
   }
 
   @Test

@@ -89,12 +89,11 @@ class RegistryRulesTest {
   }
 
   private <T> Decision<T> apply(Decision<Change<T>> decision) {
-    return decision.map(
-        change -> {
-          log.addAll(change.records());
-          registry = registry.with(change.records());
-          return change.result();
-        });
+    return decision.map(change -> {
+      log.addAll(change.records());
+      registry = registry.with(change.records());
+      return change.result();
+    });
   }
 
   private Decision<Change<RegisterSchemaResponse>> decide(String subject, Schema schema) {
@@ -551,10 +550,9 @@ class RegistryRulesTest {
             .subjects()
             .flatMap(one -> one.versions().values().stream())
             .map(version -> registry.existing(version.getId()))
-            .forEach(
-                stored ->
-                    assertThat(texts.computeIfAbsent(stored.getId(), id -> stored.getText()))
-                        .isEqualTo(stored.getText()));
+            .forEach(stored ->
+                assertThat(texts.computeIfAbsent(stored.getId(), id -> stored.getText()))
+                    .isEqualTo(stored.getText()));
       }
       Map<ByteString, Record> compacted = new LinkedHashMap<>();
       log.forEach(row -> compacted.put(row.getKey(), row));

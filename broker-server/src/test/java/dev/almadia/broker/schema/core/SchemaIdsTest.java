@@ -85,11 +85,10 @@ class SchemaIdsTest {
   private Decision<RegisterSchemaResponse> register(Schema schema) {
     return new Registrations(registry, cache, request.setSchema(schema).build())
         .register(7, SubjectUse.ORDINARY)
-        .map(
-            change -> {
-              registry = registry.with(change.records());
-              return change.result();
-            });
+        .map(change -> {
+          registry = registry.with(change.records());
+          return change.result();
+        });
   }
 
   private SchemaVersion version(Schema schema) {
@@ -99,22 +98,17 @@ class SchemaIdsTest {
   /** The id of each registration, which a look-up must find too. */
   private List<Integer> ids(Schema... schemas) {
     return List.of(schemas).stream()
-        .map(
-            schema -> {
-              SchemaVersion version = version(schema);
-              var lookup =
-                  LookupSchemaRequest.newBuilder()
-                      .setSubject(request.getSubject())
-                      .setSchema(schema)
-                      .setNormalize(request.getNormalize());
-              assertThat(
-                      new SchemaQueries(registry, cache)
-                          .lookup(lookup.build())
-                          .value()
-                          .getVersion())
-                  .isEqualTo(version);
-              return version.getSchema().getId();
-            })
+        .map(schema -> {
+          SchemaVersion version = version(schema);
+          var lookup =
+              LookupSchemaRequest.newBuilder()
+                  .setSubject(request.getSubject())
+                  .setSchema(schema)
+                  .setNormalize(request.getNormalize());
+          assertThat(new SchemaQueries(registry, cache).lookup(lookup.build()).value().getVersion())
+              .isEqualTo(version);
+          return version.getSchema().getId();
+        })
         .toList();
   }
 

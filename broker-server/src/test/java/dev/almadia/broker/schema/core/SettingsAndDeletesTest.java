@@ -22,11 +22,10 @@ class SettingsAndDeletesTest {
   private Registry registry = Registry.EMPTY;
 
   private <T> Decision<T> apply(Decision<Change<T>> decision) {
-    return decision.map(
-        change -> {
-          registry = registry.with(change.records());
-          return change.result();
-        });
+    return decision.map(change -> {
+      registry = registry.with(change.records());
+      return change.result();
+    });
   }
 
   private void configure(SubjectConfig.Builder config) {

@@ -210,15 +210,12 @@ class BrokerTlsTest {
   void theCommandsCheckRefusesWhatABrokerRefuses() throws Exception {
     CertificateFiles.read(ca.requestBroker(3).write()).check(Instant.now(), null);
 
-    assertThatThrownBy(
-            () ->
-                CertificateFiles.read(ca.requestBroker(3).serverOnly().write())
-                    .check(Instant.now(), null))
+    assertThatThrownBy(() ->
+            CertificateFiles.read(ca.requestBroker(3).serverOnly().write())
+                .check(Instant.now(), null))
         .hasMessageContaining("TLS client authentication");
-    assertThatThrownBy(
-            () ->
-                CertificateFiles.read(ca.requestBroker(3).write())
-                    .check(Instant.now(), "other.test"))
+    assertThatThrownBy(() ->
+            CertificateFiles.read(ca.requestBroker(3).write()).check(Instant.now(), "other.test"))
         .hasMessageContaining("other.test");
   }
 

@@ -100,12 +100,11 @@ public final class TestCertificates {
 
   /** Trusts this CA, and presents the certificate in the directory. */
   public ChannelCredentials credentials(Path directory) {
-    return unchecked(
-        () ->
-            trusting()
-                .keyManager(
-                    directory.resolve("tls.crt").toFile(), directory.resolve("tls.key").toFile())
-                .build());
+    return unchecked(() ->
+        trusting()
+            .keyManager(
+                directory.resolve("tls.crt").toFile(), directory.resolve("tls.key").toFile())
+            .build());
   }
 
   private TlsChannelCredentials.Builder trusting() throws IOException {
@@ -178,45 +177,43 @@ public final class TestCertificates {
     /** Writes tls.crt and tls.key, and ca.crt if it is missing. */
     public Path write(Path directory) {
       Issued issued = sign(false);
-      return unchecked(
-          () -> {
-            if (!Files.exists(Files.createDirectories(directory).resolve("ca.crt"))) {
-              Files.writeString(directory.resolve("ca.crt"), root);
-            }
-            Files.writeString(directory.resolve("tls.crt"), pem(issued.certificate()) + chain);
-            Files.writeString(
-                directory.resolve("tls.key"), pem("PRIVATE KEY", issued.key().getEncoded()));
-            return directory;
-          });
+      return unchecked(() -> {
+        if (!Files.exists(Files.createDirectories(directory).resolve("ca.crt"))) {
+          Files.writeString(directory.resolve("ca.crt"), root);
+        }
+        Files.writeString(directory.resolve("tls.crt"), pem(issued.certificate()) + chain);
+        Files.writeString(
+            directory.resolve("tls.key"), pem("PRIVATE KEY", issued.key().getEncoded()));
+        return directory;
+      });
     }
 
     private Issued sign(boolean isCa) {
-      return unchecked(
-          () -> {
-            KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
-            generator.initialize(algorithm.equals("EC") ? 256 : 2048);
-            keys = keys == null ? generator.generateKeyPair() : keys;
-            X500Principal name = new X500Principal(subject);
-            var builder =
-                new JcaX509v3CertificateBuilder(
-                    ca == null ? name : ca.certificate().getSubjectX500Principal(),
-                    BigInteger.valueOf(SERIALS.incrementAndGet()),
-                    Date.from(from),
-                    Date.from(until),
-                    name,
-                    keys.getPublic());
-            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa));
-            if (!isCa) {
-              builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usages));
-              builder.addExtension(Extension.subjectAlternativeName, subject.isEmpty(), names());
-            }
-            var signer =
-                new JcaContentSignerBuilder("SHA256withECDSA")
-                    .build(ca == null ? keys.getPrivate() : ca.key());
-            return new Issued(
-                keys.getPrivate(),
-                new JcaX509CertificateConverter().getCertificate(builder.build(signer)));
-          });
+      return unchecked(() -> {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+        generator.initialize(algorithm.equals("EC") ? 256 : 2048);
+        keys = keys == null ? generator.generateKeyPair() : keys;
+        X500Principal name = new X500Principal(subject);
+        var builder =
+            new JcaX509v3CertificateBuilder(
+                ca == null ? name : ca.certificate().getSubjectX500Principal(),
+                BigInteger.valueOf(SERIALS.incrementAndGet()),
+                Date.from(from),
+                Date.from(until),
+                name,
+                keys.getPublic());
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa));
+        if (!isCa) {
+          builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usages));
+          builder.addExtension(Extension.subjectAlternativeName, subject.isEmpty(), names());
+        }
+        var signer =
+            new JcaContentSignerBuilder("SHA256withECDSA")
+                .build(ca == null ? keys.getPrivate() : ca.key());
+        return new Issued(
+            keys.getPrivate(),
+            new JcaX509CertificateConverter().getCertificate(builder.build(signer)));
+      });
     }
 
     private GeneralNames names() {
@@ -225,13 +222,10 @@ public final class TestCertificates {
                   uris.stream()
                       .map(uri -> new GeneralName(GeneralName.uniformResourceIdentifier, uri)),
                   hosts.stream()
-                      .map(
-                          host ->
-                              new GeneralName(
-                                  IPAddress.isValid(host)
-                                      ? GeneralName.iPAddress
-                                      : GeneralName.dNSName,
-                                  host)))
+                      .map(host ->
+                          new GeneralName(
+                              IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName,
+                              host)))
               .toArray(GeneralName[]::new));
     }
   }

@@ -23,13 +23,12 @@ class WrongClientsTest {
   void eachPortNamesEachOtherProtocolOnceAMinute() {
     for (WrongClients.Protocol served : WrongClients.Protocol.values()) {
       WrongClients port = new WrongClients(served);
-      FIRST_BYTES.forEach(
-          (spoken, bytes) -> {
-            assertThat(port.mistakeIn(bytes, 0).isPresent()).isEqualTo(spoken != served);
-            assertThat(port.mistakeIn(bytes, TimeUnit.SECONDS.toNanos(59))).isEmpty();
-            assertThat(port.mistakeIn(bytes, TimeUnit.SECONDS.toNanos(60)).isPresent())
-                .isEqualTo(spoken != served);
-          });
+      FIRST_BYTES.forEach((spoken, bytes) -> {
+        assertThat(port.mistakeIn(bytes, 0).isPresent()).isEqualTo(spoken != served);
+        assertThat(port.mistakeIn(bytes, TimeUnit.SECONDS.toNanos(59))).isEmpty();
+        assertThat(port.mistakeIn(bytes, TimeUnit.SECONDS.toNanos(60)).isPresent())
+            .isEqualTo(spoken != served);
+      });
     }
   }
 

@@ -179,14 +179,12 @@ class AccessRulesTest {
     String needs =
         rule.clauses().stream()
             .filter(clause -> clause.kind() != AccessRule.Kind.FREE)
-            .map(
-                clause ->
-                    clause.field().text().isEmpty()
-                        ? clause.text()
-                        : clause
-                            .text()
-                            .replace(
-                                " " + clause.field().text(), " `" + clause.field().text() + "`"))
+            .map(clause ->
+                clause.field().text().isEmpty()
+                    ? clause.text()
+                    : clause
+                        .text()
+                        .replace(" " + clause.field().text(), " `" + clause.field().text() + "`"))
             .collect(Collectors.joining("; "));
     List<String> roles =
         Roles.having(Permission.PERMISSION_TOPIC_DESCRIBE).stream()

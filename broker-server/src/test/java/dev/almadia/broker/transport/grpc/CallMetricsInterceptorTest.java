@@ -70,11 +70,10 @@ class CallMetricsInterceptorTest {
   void aCallWhoseDeadlinePassedIsNoSuccessThoughItIsAnsweredLater() throws Exception {
     // On a busy machine a call may never arrive, or look as if its client gave up.
     await()
-        .until(
-            () -> {
-              callUntilItsDeadline();
-              return calls("DEADLINE_EXCEEDED") > 0 && !cancelled.isEmpty();
-            });
+        .until(() -> {
+          callUntilItsDeadline();
+          return calls("DEADLINE_EXCEEDED") > 0 && !cancelled.isEmpty();
+        });
 
     cancelled.forEach(CallMetricsInterceptorTest::answer);
 
@@ -96,11 +95,10 @@ class CallMetricsInterceptorTest {
   }
 
   private void callUntilItsDeadline() {
-    assertThatThrownBy(
-            () ->
-                ClusterServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(300, TimeUnit.MILLISECONDS)
-                    .getServerInfo(GetServerInfoRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            ClusterServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(300, TimeUnit.MILLISECONDS)
+                .getServerInfo(GetServerInfoRequest.getDefaultInstance()))
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
             e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));

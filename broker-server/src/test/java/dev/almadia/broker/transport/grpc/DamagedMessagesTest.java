@@ -86,16 +86,15 @@ class DamagedMessagesTest {
             ServerServiceDefinition.builder(BrokerServiceGrpc.SERVICE_NAME)
                 .addMethod(
                     BrokerServiceGrpc.getAskClusterMethod(),
-                    ServerCalls.asyncUnaryCall(
-                        (request, out) -> {
-                          done.add(request);
-                          if (failure != ErrorReason.UNRECOGNIZED) {
-                            out.onError(Statuses.toException(BrokerError.of(failure, "no")));
-                            return;
-                          }
-                          out.onNext(ANSWER);
-                          out.onCompleted();
-                        }))
+                    ServerCalls.asyncUnaryCall((request, out) -> {
+                      done.add(request);
+                      if (failure != ErrorReason.UNRECOGNIZED) {
+                        out.onError(Statuses.toException(BrokerError.of(failure, "no")));
+                        return;
+                      }
+                      out.onNext(ANSWER);
+                      out.onCompleted();
+                    }))
                 .build(),
             new TopicIds());
     server =

@@ -28,13 +28,12 @@ class EventLoopsTest {
             .sync()
             .channel();
     CountDownLatch isInTask = new CountDownLatch(1);
-    loops.execute(
-        () -> {
-          isInTask.countDown();
-          while (!loops.isShuttingDown()) {
-            Thread.onSpinWait();
-          }
-        });
+    loops.execute(() -> {
+      isInTask.countDown();
+      while (!loops.isShuttingDown()) {
+        Thread.onSpinWait();
+      }
+    });
     isInTask.await();
 
     loops.end();

@@ -119,10 +119,9 @@ class MemoryGateTest {
   void everythingIsReleased() {
     ann.shutdownNow();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(List.of(Bound.CALLS, Bound.REQUESTS, Bound.RESPONSES))
-                    .allSatisfy(bound -> assertThat(shares(bound).usage().largest()).isEmpty()));
+        .untilAsserted(() ->
+            assertThat(List.of(Bound.CALLS, Bound.REQUESTS, Bound.RESPONSES))
+                .allSatisfy(bound -> assertThat(shares(bound).usage().largest()).isEmpty()));
   }
 
   @Test
@@ -163,10 +162,8 @@ class MemoryGateTest {
     var who = admin().whoAmI(WhoAmIRequest.getDefaultInstance());
     try (var held = shares(Bound.CALLS).open(who.getPrincipal())) {
       held.set(7 * MIB / 8);
-      assertThatThrownBy(
-              () ->
-                  ConsumerServiceGrpc.newBlockingStub(cluster.channel(1))
-                      .fetch(fetch("empty").build()))
+      assertThatThrownBy(() ->
+              ConsumerServiceGrpc.newBlockingStub(cluster.channel(1)).fetch(fetch("empty").build()))
           .hasMessageContaining("call-memory-bytes");
       setQuota(PrincipalQuota.newBuilder().setMaxCalls(10_000));
     }
@@ -191,17 +188,15 @@ class MemoryGateTest {
     assertBobIsServed();
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(shares(Bound.RESPONSES).isShort("spiffe://almadia/client/" + ANN))
-                    .isFalse());
+        .untilAsserted(() ->
+            assertThat(shares(Bound.RESPONSES).isShort("spiffe://almadia/client/" + ANN))
+                .isFalse());
     calls.forEach(one -> one.call.request(1));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(calls)
-                    .map(call -> call.end.getNow(Status.UNKNOWN).getCode())
-                    .contains(Status.Code.UNAVAILABLE));
+        .untilAsserted(() ->
+            assertThat(calls)
+                .map(call -> call.end.getNow(Status.UNKNOWN).getCode())
+                .contains(Status.Code.UNAVAILABLE));
   }
 
   @Test
@@ -237,17 +232,16 @@ class MemoryGateTest {
     member.call.request(10_000);
     List<Long> all = LongStream.range(0, RECORDS).boxed().toList();
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(subscriber.responses)
-                  .flatMap(one -> one.getRecords().getBatchesList())
-                  .map(StoredBatch::getFirstOffset)
-                  .isEqualTo(all);
-              assertThat(member.responses)
-                  .flatMap(one -> one.getRecords().getBatchesList())
-                  .map(StoredBatch::getFirstOffset)
-                  .isEqualTo(all);
-            });
+        .untilAsserted(() -> {
+          assertThat(subscriber.responses)
+              .flatMap(one -> one.getRecords().getBatchesList())
+              .map(StoredBatch::getFirstOffset)
+              .isEqualTo(all);
+          assertThat(member.responses)
+              .flatMap(one -> one.getRecords().getBatchesList())
+              .map(StoredBatch::getFirstOffset)
+              .isEqualTo(all);
+        });
   }
 
   @Test
@@ -307,11 +301,10 @@ class MemoryGateTest {
 
   private static void awaitRefusal(List<? extends Unread<?, ?>> calls, Bound bound) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(calls)
-                    .map(call -> call.end.getNow(Status.OK).toString())
-                    .anyMatch(status -> status.contains(bound.setting().key())));
+        .untilAsserted(() ->
+            assertThat(calls)
+                .map(call -> call.end.getNow(Status.OK).toString())
+                .anyMatch(status -> status.contains(bound.setting().key())));
     assertThat(shares(bound).used()).isLessThan(shares(bound).limit());
   }
 

@@ -113,10 +113,9 @@ class QuotaGateTest {
         gate.interceptCall(
             transport, new Metadata(), ServerCalls.asyncUnaryCall((request, response) -> read++));
     var unused =
-        requested.thenRun(
-            () -> {
-              listener.onMessage(message);
-              listener.onHalfClose();
-            });
+        requested.thenRun(() -> {
+          listener.onMessage(message);
+          listener.onHalfClose();
+        });
   }
 }

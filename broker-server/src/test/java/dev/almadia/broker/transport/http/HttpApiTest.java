@@ -175,16 +175,15 @@ class HttpApiTest {
           Message request = harmlessRequest(method);
           // Some answers have figures that change between calls.
           await()
-              .untilAsserted(
-                  () -> {
-                    Message expected = overGrpc(method, request);
-                    assertThat(overHttp(method, request, true))
-                        .as(method.getName())
-                        .isEqualTo(expected);
-                    assertThat(overHttp(method, request, false))
-                        .as(method.getName())
-                        .isEqualTo(expected);
-                  });
+              .untilAsserted(() -> {
+                Message expected = overGrpc(method, request);
+                assertThat(overHttp(method, request, true))
+                    .as(method.getName())
+                    .isEqualTo(expected);
+                assertThat(overHttp(method, request, false))
+                    .as(method.getName())
+                    .isEqualTo(expected);
+              });
         }
       }
     }
@@ -260,23 +259,21 @@ class HttpApiTest {
     Message.Builder copy = message.toBuilder();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (field
-                  .getName()
-                  .matches(
-                      "(?!append).*(time|age|clock|heard).*_ms|free_bytes|traffic|requested_by")) {
-                copy.clearField(field);
-              } else if (value instanceof Message inner) {
-                copy.setField(field, steady(inner));
-              } else if (value instanceof List<?> list) {
-                copy.setField(
-                    field,
-                    list.stream()
-                        .map(item -> item instanceof Message inner ? steady(inner) : item)
-                        .toList());
-              }
-            });
+        .forEach((field, value) -> {
+          if (field
+              .getName()
+              .matches("(?!append).*(time|age|clock|heard).*_ms|free_bytes|traffic|requested_by")) {
+            copy.clearField(field);
+          } else if (value instanceof Message inner) {
+            copy.setField(field, steady(inner));
+          } else if (value instanceof List<?> list) {
+            copy.setField(
+                field,
+                list.stream()
+                    .map(item -> item instanceof Message inner ? steady(inner) : item)
+                    .toList());
+          }
+        });
     return copy.build();
   }
 

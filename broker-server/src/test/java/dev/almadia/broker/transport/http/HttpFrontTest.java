@@ -301,11 +301,10 @@ class HttpFrontTest {
     port.begin(SUBSCRIBE, "endless");
 
     await()
-        .until(
-            () -> {
-              port.assertMonitored();
-              return port.cancelled.get() == 1;
-            });
+        .until(() -> {
+          port.assertMonitored();
+          return port.cancelled.get() == 1;
+        });
 
     assertThat(port.streamedBytes).as("only what the sockets hold").hasValueLessThan(16 << 20);
     await().until(port.front::isIdle);
@@ -319,15 +318,14 @@ class HttpFrontTest {
     }
 
     await()
-        .until(
-            () -> {
-              try {
-                port.call(FETCH, "{\"maxBytes\":100000}", JSON);
-              } catch (IOException e) {
-                return false;
-              }
-              return port.cancelled.get() > 0;
-            });
+        .until(() -> {
+          try {
+            port.call(FETCH, "{\"maxBytes\":100000}", JSON);
+          } catch (IOException e) {
+            return false;
+          }
+          return port.cancelled.get() > 0;
+        });
 
     assertThat(port.call(FETCH, "{\"maxBytes\":100000}", JSON).status()).isEqualTo(200);
     port.memory.of(Bound.RESPONSES).add("key:other", 500_000);
@@ -364,11 +362,10 @@ class HttpFrontTest {
     assertThat(refused.text()).contains("HTTP streams");
 
     await()
-        .until(
-            () -> {
-              port.begin(FETCH, "silent");
-              return port.started.get() == 8;
-            });
+        .until(() -> {
+          port.begin(FETCH, "silent");
+          return port.started.get() == 8;
+        });
     assertThat(port.call(FETCH, "", JSON).text()).contains("THROTTLED", "HTTP calls");
   }
 

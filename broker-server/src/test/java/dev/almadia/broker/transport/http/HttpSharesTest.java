@@ -46,10 +46,8 @@ class HttpSharesTest {
     try (TestFront closing = port) {
       closing.resetClients();
       await()
-          .until(
-              () ->
-                  port.memory.of(Bound.REQUESTS).used() + port.memory.of(Bound.RESPONSES).used()
-                      == 0);
+          .until(() ->
+              port.memory.of(Bound.REQUESTS).used() + port.memory.of(Bound.RESPONSES).used() == 0);
     }
   }
 
@@ -68,11 +66,10 @@ class HttpSharesTest {
     assertThat(hurried.response().text()).contains("requests_per_second");
     assertThat(hurried.request(PRODUCE, SILENT, JSON, shop).response().status()).isEqualTo(200);
     await()
-        .until(
-            () -> {
-              port.time.advance(1_000);
-              return port.produced.get() == 5;
-            });
+        .until(() -> {
+          port.time.advance(1_000);
+          return port.produced.get() == 5;
+        });
     assertThat(waiting.response().status()).isEqualTo(200);
   }
 
@@ -224,12 +221,11 @@ class HttpSharesTest {
 
   private void awaitQuotaDelay() {
     await()
-        .until(
-            () ->
-                Metric.QUOTA_DELAY
-                        .counter(port.time.runtime.meters(), "", "requests_per_second")
-                        .count()
-                    > 0);
+        .until(() ->
+            Metric.QUOTA_DELAY
+                    .counter(port.time.runtime.meters(), "", "requests_per_second")
+                    .count()
+                > 0);
   }
 
   private RawHttp assertServed(String team) throws IOException {

@@ -158,11 +158,10 @@ class QueueRoutesTest {
         worker.request("POST " + queue + "/receive?wait=30s&worker=ann", ByteString.EMPTY);
       }
       await()
-          .until(
-              () ->
-                  rpc("QueueService/GetQueueGroup", "{group:" + name + "}")
-                      .toString()
-                      .contains("\"ann\""));
+          .until(() ->
+              rpc("QueueService/GetQueueGroup", "{group:" + name + "}")
+                  .toString()
+                  .contains("\"ann\""));
 
       // The broker cannot tell this from a close, and the test sees when it has ended the request.
       assertThat(worker.endOutput().rest()).isEmpty();
@@ -195,13 +194,12 @@ class QueueRoutesTest {
     setCompaction("letters", "ON");
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(advisories())
-                    .contains(
-                        "topics/keyed/queues/keyed",
-                        "'keyed' removes an unfinished job",
-                        "'letters' removes a dead letter"));
+        .untilAsserted(() ->
+            assertThat(advisories())
+                .contains(
+                    "topics/keyed/queues/keyed",
+                    "'keyed' removes an unfinished job",
+                    "'letters' removes a dead letter"));
 
     // The group does not write to a later topic of that name.
     rpc("TopicService/DeleteTopic", "{topic:letters}");
@@ -233,13 +231,12 @@ class QueueRoutesTest {
     assertThat(post(queue + "/receive").text())
         .contains("\"emptyReason\":\"OPEN_LIMIT\",\"advice\":\"");
     await()
-        .untilAsserted(
-            () -> {
-              JsonObject health = rpc("ClusterService/GetClusterHealth", "{allChecks:true}");
-              assertThat(String.valueOf(health.remove("advisories")))
-                  .contains("QUEUE_OPEN_LIMIT", "topics/full/queues/full");
-              assertThat(health.toString()).contains("\"healthy\":true").doesNotContain("QUEUE_");
-            });
+        .untilAsserted(() -> {
+          JsonObject health = rpc("ClusterService/GetClusterHealth", "{allChecks:true}");
+          assertThat(String.valueOf(health.remove("advisories")))
+              .contains("QUEUE_OPEN_LIMIT", "topics/full/queues/full");
+          assertThat(health.toString()).contains("\"healthy\":true").doesNotContain("QUEUE_");
+        });
   }
 
   @Test

@@ -296,9 +296,8 @@ class RecordSchemasTest {
             "GET" + records + "?decode&follow&count=550",
             "POST /v1/topics/wide/queues/wide/receive?decode&wait=20s&count=550")) {
       assertThat(read(line))
-          .extracting(
-              record ->
-                  record.getAsJsonArray("value").get(9).getAsJsonObject().get(name).getAsInt())
+          .extracting(record ->
+              record.getAsJsonArray("value").get(9).getAsJsonObject().get(name).getAsInt())
           .isEqualTo(IntStream.range(0, 550).boxed().toList());
     }
   }

@@ -280,10 +280,8 @@ class SecuredHttpTest {
         "{\"topic\":{\"topic\":\"paced\",\"partitions\":1,\"config\":{\"compaction\":\"COMPACTION_ON\"}}}",
         RawHttp.JSON);
     await()
-        .until(
-            () ->
-                call(admin, "POST /v1/topics/paced/records?key=k", "x".repeat(10_000)).status()
-                    == 200);
+        .until(() ->
+            call(admin, "POST /v1/topics/paced/records?key=k", "x".repeat(10_000)).status() == 200);
     administer(
         "GrantRole",
         "{'binding':{'principal':'jwt:slow','role':'ACCESS_ROLE_READER','topicPatterns':['paced']}}");

@@ -243,13 +243,12 @@ final class TestFront implements Closeable {
           SubscribeResponse.newBuilder()
               .setRecords(SubscribedRecords.newBuilder().addBatches(batch(100_000)))
               .build();
-      out.setOnReadyHandler(
-          () -> {
-            while (request.getTopic().equals("endless") && out.isReady()) {
-              streamedBytes.addAndGet(message.getSerializedSize());
-              out.onNext(message);
-            }
-          });
+      out.setOnReadyHandler(() -> {
+        while (request.getTopic().equals("endless") && out.isReady()) {
+          streamedBytes.addAndGet(message.getSerializedSize());
+          out.onNext(message);
+        }
+      });
       if (request.getTopic().isEmpty()) {
         Answers.send(out, SubscribeResponse.getDefaultInstance());
       }

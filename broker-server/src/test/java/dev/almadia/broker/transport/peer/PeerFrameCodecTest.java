@@ -378,11 +378,8 @@ class PeerFrameCodecTest {
     List<Leadership> many =
         Collections.nCopies(PeerFrameCodec.FRAME_MESSAGES + 1, new Leadership(16, 1, 1));
     assertThat(PeerFrameCodec.encode(new PeerBatch(List.of(), many).with(synced)))
-        .map(
-            frame ->
-                ((PeerFrameCodec.Decoded.Sound) PeerFrameCodec.decode(1, 2, frame))
-                    .batch()
-                    .synced())
+        .map(frame ->
+            ((PeerFrameCodec.Decoded.Sound) PeerFrameCodec.decode(1, 2, frame)).batch().synced())
         .containsExactly(synced, synced);
   }
 }

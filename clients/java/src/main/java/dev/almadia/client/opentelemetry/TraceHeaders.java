@@ -13,6 +13,7 @@ enum TraceHeaders implements TextMapGetter<Record>, TextMapSetter<Record.Builder
   INSTANCE;
 
   @Override
+  @SuppressWarnings("deprecation") // An application's OpenTelemetry may still call it.
   public Iterable<String> keys(Record record) {
     return record.getHeadersList().stream().map(Header::getKey).toList();
   }

@@ -18,54 +18,51 @@ class QuorumMathTest {
 
   @Test
   void aNumberIsReachedIfSomeQuorumHasIt() {
-    forAllConfigs(
-        config -> {
-          QuorumMath math = new QuorumMath(config);
-          for (long code = 0; code < pow(NUMBERS, BROKERS); code++) {
-            long numbers = code;
-            assertThat(math.reachedByQuorum(broker -> digit(numbers, broker)))
-                .as("%s, numbers %s", config, numbers)
-                .isEqualTo(reachedByTwin(config, numbers));
-          }
-        });
+    forAllConfigs(config -> {
+      QuorumMath math = new QuorumMath(config);
+      for (long code = 0; code < pow(NUMBERS, BROKERS); code++) {
+        long numbers = code;
+        assertThat(math.reachedByQuorum(broker -> digit(numbers, broker)))
+            .as("%s, numbers %s", config, numbers)
+            .isEqualTo(reachedByTwin(config, numbers));
+      }
+    });
   }
 
   @Test
   void aVoteIsWonByAQuorumAndLostWhenNoQuorumIsLeft() {
-    forAllConfigs(
-        config -> {
-          QuorumMath math = new QuorumMath(config);
-          for (long code = 0; code < pow(NUMBERS, BROKERS); code++) {
-            long votes = code;
-            // 0 is no answer, 1 is yes, 2 is no.
-            IntPredicate yes = broker -> digit(votes, broker) == 1;
-            IntPredicate notNo = broker -> digit(votes, broker) != 2;
-            VoteResult expected =
-                isQuorumByTwin(config, yes)
-                    ? VoteResult.WON
-                    : isQuorumByTwin(config, notNo) ? VoteResult.PENDING : VoteResult.LOST;
-            assertThat(
-                    math.voteResult(
-                        broker -> digit(votes, broker) == 2 ? -1 : (int) digit(votes, broker)))
-                .as("%s, votes %s", config, votes)
-                .isEqualTo(expected);
-            assertThat(math.isQuorum(yes)).isEqualTo(expected == VoteResult.WON);
-          }
-        });
+    forAllConfigs(config -> {
+      QuorumMath math = new QuorumMath(config);
+      for (long code = 0; code < pow(NUMBERS, BROKERS); code++) {
+        long votes = code;
+        // 0 is no answer, 1 is yes, 2 is no.
+        IntPredicate yes = broker -> digit(votes, broker) == 1;
+        IntPredicate notNo = broker -> digit(votes, broker) != 2;
+        VoteResult expected =
+            isQuorumByTwin(config, yes)
+                ? VoteResult.WON
+                : isQuorumByTwin(config, notNo) ? VoteResult.PENDING : VoteResult.LOST;
+        assertThat(
+                math.voteResult(
+                    broker -> digit(votes, broker) == 2 ? -1 : (int) digit(votes, broker)))
+            .as("%s, votes %s", config, votes)
+            .isEqualTo(expected);
+        assertThat(math.isQuorum(yes)).isEqualTo(expected == VoteResult.WON);
+      }
+    });
   }
 
   @Test
   void twoQuorumsOfOneConfigurationAlwaysMeet() {
-    forAllConfigs(
-        config -> {
-          QuorumMath math = new QuorumMath(config);
-          for (int set = 0; set < 1 << BROKERS; set++) {
-            int members = set;
-            assertThat(math.isQuorum(in(members)) && math.isQuorum(in(~members)))
-                .as("%s, %s", config, members)
-                .isFalse();
-          }
-        });
+    forAllConfigs(config -> {
+      QuorumMath math = new QuorumMath(config);
+      for (int set = 0; set < 1 << BROKERS; set++) {
+        int members = set;
+        assertThat(math.isQuorum(in(members)) && math.isQuorum(in(~members)))
+            .as("%s, %s", config, members)
+            .isFalse();
+      }
+    });
   }
 
   @Test

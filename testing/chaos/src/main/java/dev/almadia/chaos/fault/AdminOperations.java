@@ -41,15 +41,14 @@ final class AdminOperations {
 
   private Fault fault() {
     return ScriptedFault.of(site, "leaders, replicas and drains are changed", this::change)
-        .then(
-            down -> {
-              List.copyOf(drained).forEach(this::undrain);
-              return ": "
-                  + done
-                  + " operations, and "
-                  + refused
-                  + " that were refused or have no answer";
-            });
+        .then(down -> {
+          List.copyOf(drained).forEach(this::undrain);
+          return ": "
+              + done
+              + " operations, and "
+              + refused
+              + " that were refused or have no answer";
+        });
   }
 
   private long change() {
@@ -72,7 +71,7 @@ final class AdminOperations {
     List<Partition> partitions = admin.listPartitions("");
     if (!partitions.isEmpty()) {
       Partition partition = partitions.get(random.nextInt(partitions.size()));
-      var unused = admin.transferLeadership(partition.getTopic(), partition.getPartition(), 0);
+      var _ = admin.transferLeadership(partition.getTopic(), partition.getPartition(), 0);
     }
   }
 
@@ -93,20 +92,20 @@ final class AdminOperations {
             .setPartition(partition.getPartition());
     for (ReplicaState replica : partition.getReplicasList()) {
       if (!left.isEmpty() && replica.getBrokerId() > 0) {
-        move.addBrokerIds(left.remove(random.nextInt(left.size())));
+        move.addBrokerIds(left.remove(/* index */ random.nextInt(left.size())));
       }
     }
-    var unused = admin.moveReplicas(MoveReplicasRequest.newBuilder().addMoves(move).build());
+    var _ = admin.moveReplicas(MoveReplicasRequest.newBuilder().addMoves(move).build());
   }
 
   private void drain(int broker) {
     // Before it is ordered: without an answer it may still have been done.
     drained.add(broker);
-    var unused = admin.drainBroker(broker, false);
+    var _ = admin.drainBroker(broker, false);
   }
 
   private void undrain(int broker) {
-    var unused = admin.undrainBroker(broker);
+    var _ = admin.undrainBroker(broker);
     drained.remove(broker);
   }
 }

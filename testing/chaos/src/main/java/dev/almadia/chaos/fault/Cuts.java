@@ -12,11 +12,10 @@ final class Cuts {
   private Cuts() {}
 
   private static Set<Direction> none() {
-    return new TreeSet<>(
-        (a, b) ->
-            a.from() == b.from()
-                ? Integer.compare(a.to(), b.to())
-                : Integer.compare(a.from(), b.from()));
+    return new TreeSet<>((a, b) ->
+        a.from() == b.from()
+            ? Integer.compare(a.to(), b.to())
+            : Integer.compare(a.from(), b.from()));
   }
 
   /** Nothing passes from one side to the other. */

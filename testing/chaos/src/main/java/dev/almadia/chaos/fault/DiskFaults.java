@@ -109,16 +109,15 @@ final class DiskFaults {
               site.disk(hit[0]).begin(DiskFailureMode.SYNCS_FAIL);
               return text + ": " + hit[0];
             })
-        .then(
-            down -> {
-              String became = Recovery.revive(site, hit[0], down.contains(hit[0]));
-              // So that it acknowledges records behind what it found.
-              RepeatingTask.pause(SERVES_MILLIS);
-              site.kill(hit[0]);
-              site.disk(hit[0]).cutPower();
-              site.start(hit[0]);
-              return "; it " + became + ", and lost power";
-            });
+        .then(down -> {
+          String became = Recovery.revive(site, hit[0], down.contains(hit[0]));
+          // So that it acknowledges records behind what it found.
+          RepeatingTask.pause(SERVES_MILLIS);
+          site.kill(hit[0]);
+          site.disk(hit[0]).cutPower();
+          site.start(hit[0]);
+          return "; it " + became + ", and lost power";
+        });
   }
 
   private static Fault bitFlip(SplittableRandom random, FaultContext context) {
@@ -163,7 +162,7 @@ final class DiskFaults {
     try {
       for (Partition partition : admin.listPartitions("")) {
         where = partition.getTopic() + "/" + partition.getPartition() + ": ";
-        var unused =
+        var _ =
             admin.verifyPartition(
                 VerifyPartitionRequest.newBuilder()
                     .setTopic(partition.getTopic())

@@ -36,7 +36,7 @@ record Flood(List<SocketChannel> channels) implements AutoCloseable {
         // Closed without the long goodbye that would keep its port.
         channel.setOption(StandardSocketOptions.SO_LINGER, 0);
         channel.configureBlocking(false);
-        boolean unused = channel.connect(target);
+        boolean _ = channel.connect(target);
       }
     } catch (IOException e) {
       // No more files or ports: this is as many as there can be.

@@ -89,10 +89,9 @@ final class MachineFaults {
               flood[0] = Flood.begin(context.site().address(broker));
               return flood[0].count() + " silent connections to broker " + broker;
             })
-        .then(
-            down -> {
-              flood[0].close();
-              return "";
-            });
+        .then(down -> {
+          flood[0].close();
+          return "";
+        });
   }
 }

@@ -98,11 +98,10 @@ final class SecurityFaults {
               }
               return own.nextInt(50, 1_000);
             })
-        .then(
-            down -> {
-              enforce(context);
-              return " " + changes[0] + " times";
-            });
+        .then(down -> {
+          enforce(context);
+          return " " + changes[0] + " times";
+        });
   }
 
   private static void enforce(FaultContext context) {

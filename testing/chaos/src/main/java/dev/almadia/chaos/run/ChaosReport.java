@@ -125,10 +125,9 @@ public record ChaosReport(
       return List.of("no episode was run to its end");
     }
     return episodes.stream()
-        .flatMap(
-            episode ->
-                episode.problems().stream()
-                    .map(problem -> "episode " + episode.number() + ": " + problem))
+        .flatMap(episode ->
+            episode.problems().stream()
+                .map(problem -> "episode " + episode.number() + ": " + problem))
         .toList();
   }
 

@@ -191,9 +191,8 @@ final class EpisodeRun {
           return name;
         },
         failures);
-    failures.forEach(
-        (name, failure) ->
-            broken.add("a whole cluster can be used (G11): " + name + ": " + failure));
+    failures.forEach((name, failure) ->
+        broken.add("a whole cluster can be used (G11): " + name + ": " + failure));
     return failures.isEmpty();
   }
 
@@ -254,9 +253,8 @@ final class EpisodeRun {
 
   private List<String> tooLittle() {
     List<String> reasons = new ArrayList<>();
-    workloads.forEach(
-        (name, workload) ->
-            workload.tooLittle().forEach(reason -> reasons.add(name + ": " + reason)));
+    workloads.forEach((name, workload) ->
+        workload.tooLittle().forEach(reason -> reasons.add(name + ": " + reason)));
     return reasons;
   }
 
@@ -278,12 +276,11 @@ final class EpisodeRun {
     RecoveryCheck recoveryCheck = new RecoveryCheck(stage.site(), stage.client().admin());
     String notReady = recoveryCheck.awaitReady();
     // What takes one back may need a broker, and the fault beside it may have taken them all.
-    unhealed.forEach(
-        fault ->
-            heal(
-                fault,
-                ended,
-                failure -> problems.add("a fault could not be healed: " + failure.getMessage())));
+    unhealed.forEach(fault ->
+        heal(
+            fault,
+            ended,
+            failure -> problems.add("a fault could not be healed: " + failure.getMessage())));
     double starting = stage.seconds().getAsDouble() - healed;
     OptionalLong recovery = awaitRecovery(System.nanoTime());
     double disturbed = steady.meter().disturbedMillis(fromNanos, System.nanoTime()) / 1_000.0;
@@ -368,19 +365,17 @@ final class EpisodeRun {
     ExecutorService threads = Executors.newFixedThreadPool(workloads.size());
     try {
       Map<String, CompletableFuture<T>> under = new LinkedHashMap<>();
-      workloads.forEach(
-          (name, workload) ->
-              under.put(
-                  name, CompletableFuture.supplyAsync(() -> step.apply(name, workload), threads)));
+      workloads.forEach((name, workload) ->
+          under.put(
+              name, CompletableFuture.supplyAsync(() -> step.apply(name, workload), threads)));
       Map<String, T> results = new LinkedHashMap<>();
-      under.forEach(
-          (name, result) -> {
-            try {
-              results.put(name, result.join());
-            } catch (CompletionException e) {
-              failures.put(name, String.valueOf(e.getCause()));
-            }
-          });
+      under.forEach((name, result) -> {
+        try {
+          results.put(name, result.join());
+        } catch (CompletionException e) {
+          failures.put(name, String.valueOf(e.getCause()));
+        }
+      });
       return results;
     } finally {
       threads.shutdownNow();

@@ -24,13 +24,9 @@ final class Named {
           all.stream()
               .filter(one -> nameOf.apply(one).equals(name))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "there is no '"
-                              + name
-                              + "', only "
-                              + all.stream().map(nameOf).toList())));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "there is no '" + name + "', only " + all.stream().map(nameOf).toList())));
     }
     return chosen;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
+import com.google.errorprone.annotations.FormatMethod;
 import java.util.Locale;
 
 /** Renders a report as one self-contained HTML page, without scripts, fonts or network access. */
@@ -36,6 +37,7 @@ public final class ReportPage {
     return new ReportPage(report).write();
   }
 
+  @FormatMethod
   private void add(String format, Object... values) {
     page.append(String.format(Locale.ROOT, format, values));
   }

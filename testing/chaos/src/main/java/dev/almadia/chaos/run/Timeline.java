@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.chaos.run;
 
+import com.google.errorprone.annotations.FormatMethod;
 import dev.almadia.chaos.workload.Meter;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,6 +66,7 @@ final class Timeline {
     return svg.append("</svg>\n").toString();
   }
 
+  @FormatMethod
   private void add(String format, Object... values) {
     svg.append(String.format(Locale.ROOT, format, values));
   }

@@ -69,7 +69,7 @@ final class CleanupLog implements AutoCloseable {
         Path file = home.resolve(UUID.randomUUID() + ENDING);
         FileChannel channel =
             FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        var unused = channel.lock();
+        var _ = channel.lock();
         OPEN.add(file);
         CleanupLog cleanupLog = new CleanupLog(file, channel);
         Runtime.getRuntime().addShutdownHook(cleanupLog.hook);
@@ -124,14 +124,14 @@ final class CleanupLog implements AutoCloseable {
    */
   synchronized void note(HostResource trace) {
     if (closed) {
-      boolean unused = trace.remove();
+      boolean _ = trace.remove();
       throw new IllegalStateException("the site is closed");
     }
     byte[] line = (trace.kind() + " " + trace.what() + "\n").getBytes(StandardCharsets.UTF_8);
     try {
       ByteBuffer bytes = ByteBuffer.wrap(line);
       while (bytes.hasRemaining()) {
-        var unused = channel.write(bytes);
+        var _ = channel.write(bytes);
       }
     } catch (IOException e) {
       throw new SiteException("cannot write to " + file, e);
@@ -145,7 +145,7 @@ final class CleanupLog implements AutoCloseable {
       closed = true;
     }
     keepNetworkUntilExit();
-    boolean unused = removeAll(traces);
+    boolean _ = removeAll(traces);
     // What was about to be made at that moment is there only now.
     Pause.millis(MAKING_MILLIS_MAX);
     takeAway();
@@ -181,7 +181,7 @@ final class CleanupLog implements AutoCloseable {
       closed = true;
     }
     try {
-      boolean unused = Runtime.getRuntime().removeShutdownHook(hook);
+      boolean _ = Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
       // This process ends, and its hook finds nothing that is left.
     }

@@ -59,6 +59,6 @@ final class FaultPage {
   }
 
   void set(Harm harm, long value) {
-    var unused = numbers.putLong(harm.place * Long.BYTES, value);
+    var _ = numbers.putLong(harm.place * Long.BYTES, value);
   }
 }

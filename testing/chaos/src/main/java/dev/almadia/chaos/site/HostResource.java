@@ -97,7 +97,7 @@ record HostResource(Kind kind, String what) {
         return true;
       }
       // A run that was killed may have left it frozen.
-      boolean unused = Shell.succeeds("fsfreeze", "--unfreeze", what);
+      boolean _ = Shell.succeeds("fsfreeze", "--unfreeze", what);
       Pause.millis(100);
     }
     return Shell.succeeds("umount", "--lazy", what);

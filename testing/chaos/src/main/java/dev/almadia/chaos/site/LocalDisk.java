@@ -76,10 +76,9 @@ final class LocalDisk implements Disk {
   @Override
   public synchronized void begin(DiskFailureMode trouble) {
     missing(trouble)
-        .ifPresent(
-            reason -> {
-              throw new IllegalStateException(trouble + " " + reason);
-            });
+        .ifPresent(reason -> {
+          throw new IllegalStateException(trouble + " " + reason);
+        });
     switch (trouble) {
       case FULL -> {
         try {

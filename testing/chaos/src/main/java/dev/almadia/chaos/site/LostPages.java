@@ -77,7 +77,7 @@ final class LostPages {
           long leftBytes = Math.max(0, bytes - place.startByte());
           ByteBuffer before = ByteBuffer.wrap(page.getValue());
           before.limit((int) Math.min(PAGE_BYTES, leftBytes));
-          int unused = channel.write(before, place.startByte());
+          int _ = channel.write(before, place.startByte());
           pages.remove();
         }
       }

@@ -125,7 +125,7 @@ final class PacketRelay implements AutoCloseable {
     try {
       while (true) {
         buffer.clear();
-        var unused = device.getChannel().read(buffer);
+        var _ = device.getChannel().read(buffer);
         buffer.flip();
         take(buffer);
       }

@@ -91,7 +91,7 @@ public final class ServerProcess {
   public synchronized void signal(String signal) {
     if (process != null && process.isAlive()) {
       // It may have ended since.
-      boolean unused = Shell.succeeds("sh", "-c", "kill -" + signal + " " + process.pid());
+      boolean _ = Shell.succeeds("sh", "-c", "kill -" + signal + " " + process.pid());
     }
   }
 

@@ -50,7 +50,7 @@ final class ClientThreads {
             "almadia-chaos-" + name);
     thread.setDaemon(true);
     thread.setUncaughtExceptionHandler(
-        (unused, thrown) -> broken("G12", "no client breaks", name + ": " + thrown));
+        (_, thrown) -> broken("G12", "no client breaks", name + ": " + thrown));
     threads.add(thread);
     thread.start();
   }
@@ -93,11 +93,10 @@ final class ClientThreads {
     SortedMap<String, Long> operations = new TreeMap<>(more);
     Vacuity.of(recorder.history())
         .kinds()
-        .forEach(
-            (kind, count) -> {
-              operations.put(kind + " ok", count.succeeded());
-              operations.put(kind + " failed", count.begun() - count.succeeded());
-            });
+        .forEach((kind, count) -> {
+          operations.put(kind + " ok", count.succeeded());
+          operations.put(kind + " failed", count.begun() - count.succeeded());
+        });
     return new Account(recorder.history(), new ArrayList<>(broken), operations);
   }
 

@@ -102,11 +102,11 @@ final class ClientWorkload implements Workload {
       boolean areTopicsThere = clients.startWithTopics(TOPICS_MILLIS_MAX);
       if (areTopicsThere && moreClients != null) {
         // A failure is a violation, which the final account reports.
-        boolean unused = clients.start(moreClients);
+        boolean _ = clients.start(moreClients);
       }
       soFar = clients::history;
       started.complete(areTopicsThere);
-      boolean unused = time.runUntil(FOR_EVER_MILLIS, () -> finishing != null || closing);
+      boolean _ = time.runUntil(FOR_EVER_MILLIS, () -> finishing != null || closing);
       Duration atMost = finishing;
       if (atMost != null) {
         // Groups, subscriptions and reads may each take so long.

@@ -45,10 +45,8 @@ final class Clients {
       }
       for (Topic topic : admin.listTopics(context.prefix())) {
         tryTo(() -> deleteQueueGroups(admin, topic));
-        tryTo(
-            () ->
-                admin.deleteTopic(
-                    DeleteTopicRequest.newBuilder().setTopic(topic.getTopic()).build()));
+        tryTo(() ->
+            admin.deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic.getTopic()).build()));
       }
     } catch (AlmadiaException e) {
       // Nobody answers; the names are used by nobody else.

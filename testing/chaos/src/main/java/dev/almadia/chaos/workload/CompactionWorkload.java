@@ -41,7 +41,7 @@ final class CompactionWorkload implements Workload {
     for (int number = 0; number < PARTITIONS; number++) {
       connections.add(Clients.connectRotated(context.options(), number, CALL));
     }
-    var unused =
+    var _ =
         new RecordedCalls(connections.get(0), threads.recorder(), 0, threads.newSession())
             .createAtStart(
                 Topic.newBuilder()
@@ -82,10 +82,9 @@ final class CompactionWorkload implements Workload {
   @Override
   public Account finish(Duration atMost) {
     threads.stop(atMost);
-    clients.forEach(
-        client ->
-            threads.demand(
-                "a healed cluster can be read", atMost.dividedBy(PARTITIONS), client::readAll));
+    clients.forEach(client ->
+        threads.demand(
+            "a healed cluster can be read", atMost.dividedBy(PARTITIONS), client::readAll));
     return threads.account(counts());
   }
 

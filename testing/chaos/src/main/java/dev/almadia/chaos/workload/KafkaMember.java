@@ -163,26 +163,21 @@ final class KafkaMember implements ConsumerRebalanceListener {
     }
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
     List<Recorder.Begun<Commit>> begun = new ArrayList<>();
-    assigned.forEach(
-        (source, mine) -> {
-          offsets.put(source, new OffsetAndMetadata(mine.nextOffset));
-          begun.add(
-              threads
-                  .recorder()
-                  .begin(
-                      client,
-                      mine.session,
-                      call ->
-                          Commit.begun(
-                              call,
-                              mine.partition,
-                              mine.tenure,
-                              Commit.Kind.COMMIT,
-                              mine.nextOffset)));
-        });
+    assigned.forEach((source, mine) -> {
+      offsets.put(source, new OffsetAndMetadata(mine.nextOffset));
+      begun.add(
+          threads
+              .recorder()
+              .begin(
+                  client,
+                  mine.session,
+                  call ->
+                      Commit.begun(
+                          call, mine.partition, mine.tenure, Commit.Kind.COMMIT, mine.nextOffset)));
+    });
     isCommitting = true;
     lastCommitNanos = System.nanoTime();
-    consumer.commitAsync(offsets, (unused, error) -> committed(begun, error));
+    consumer.commitAsync(offsets, (_, error) -> committed(begun, error));
   }
 
   private void committed(List<Recorder.Begun<Commit>> begun, @Nullable Exception error) {

@@ -49,14 +49,14 @@ final class KafkaTransactionWorkload implements Workload {
   @Override
   public void start() {
     try (AlmadiaClient client = Clients.connect(context.options(), CALL)) {
-      var unused =
+      var _ =
           new RecordedCalls(client, writer.recorder(), 0, writer.newSession())
               .createAtStart(Topic.newBuilder().setTopic(topic).setPartitions(PARTITIONS).build());
     }
     writer.repeat(
         "kafka-transactions",
         () -> {
-          boolean unused = produce(() -> !writer.isStopping() && random.nextInt(100) > 0);
+          boolean _ = produce(() -> !writer.isStopping() && random.nextInt(100) > 0);
         });
     reader.repeat("kafka-committed", this::read);
   }
@@ -73,7 +73,7 @@ final class KafkaTransactionWorkload implements Workload {
         long number = numbers.incrementAndGet();
         producer.beginTransaction();
         for (int partition = 0; partition < PARTITIONS; partition++) {
-          var unused =
+          var _ =
               producer.send(
                   new ProducerRecord<>(topic, partition, null, Longs.toByteArray(number)));
         }
@@ -105,12 +105,11 @@ final class KafkaTransactionWorkload implements Workload {
       while (!reader.isStopping()) {
         consumer
             .poll(Duration.ofMillis(200))
-            .forEach(
-                record ->
-                    seen.computeIfAbsent(
-                            Longs.fromByteArray(record.value()),
-                            number -> ConcurrentHashMap.newKeySet())
-                        .add(record.partition() + "/" + record.offset()));
+            .forEach(record ->
+                seen.computeIfAbsent(
+                        Longs.fromByteArray(record.value()),
+                        number -> ConcurrentHashMap.newKeySet())
+                    .add(record.partition() + "/" + record.offset()));
       }
     } catch (KafkaException e) {
       if (!KafkaClients.mayPass(e)) {
@@ -142,20 +141,18 @@ final class KafkaTransactionWorkload implements Workload {
         atMost,
         () ->
             commits.keySet().stream()
-                .allMatch(
-                    number ->
-                        !commits.getOrDefault(number, false)
-                            || seen.getOrDefault(number, Set.of()).size() >= PARTITIONS));
+                .allMatch(number ->
+                    !commits.getOrDefault(number, false)
+                        || seen.getOrDefault(number, Set.of()).size() >= PARTITIONS));
     reader.stop(atMost);
-    seen.forEach(
-        (number, places) -> {
-          if (!commits.containsKey(number) || places.size() != PARTITIONS) {
-            writer.broken(
-                "G9",
-                "a Kafka transaction counts whole or not at all",
-                number + " was read at " + places + "; its commit: " + commits.get(number));
-          }
-        });
+    seen.forEach((number, places) -> {
+      if (!commits.containsKey(number) || places.size() != PARTITIONS) {
+        writer.broken(
+            "G9",
+            "a Kafka transaction counts whole or not at all",
+            number + " was read at " + places + "; its commit: " + commits.get(number));
+      }
+    });
     return writer.account(Map.of("Kafka commits", confirmed()));
   }
 

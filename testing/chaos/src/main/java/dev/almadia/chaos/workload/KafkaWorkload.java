@@ -117,15 +117,14 @@ final class KafkaWorkload implements Workload {
                     number,
                     session,
                     call -> Produce.begun(call, to, List.of(value), SteadyWriters.NUMBERED));
-        var unused =
+        var _ =
             producer.send(
                 new ProducerRecord<>(to.topic(), to.partition(), null, bytes),
                 (place, error) -> {
-                  begun.complete(
-                      sent ->
-                          error == null
-                              ? sent.applied(place.offset())
-                              : sent.unknown(error.toString()));
+                  begun.complete(sent ->
+                      error == null
+                          ? sent.applied(place.offset())
+                          : sent.unknown(error.toString()));
                   if (error != null && !(error instanceof RetriableException)) {
                     hasFailed.set(true);
                     check(error);

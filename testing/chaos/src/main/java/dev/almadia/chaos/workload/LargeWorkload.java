@@ -120,10 +120,9 @@ final class LargeWorkload implements Workload {
   @Override
   public Account finish(Duration atMost) {
     threads.stop(atMost);
-    clients.forEach(
-        client ->
-            threads.demand(
-                "a healed cluster can be read", atMost.dividedBy(STYLES.size()), client::readAll));
+    clients.forEach(client ->
+        threads.demand(
+            "a healed cluster can be read", atMost.dividedBy(STYLES.size()), client::readAll));
     return threads.account(
         Map.of(
             "payload files written", (long) written.size(), "payload files freed", freedFiles()));

@@ -83,11 +83,8 @@ final class Minimums {
     return atLeast(
         what,
         least,
-        count(
-            call ->
-                call instanceof QueueCall queue
-                    && queue.succeeded()
-                    && counts.test(queue.content())));
+        count(call ->
+            call instanceof QueueCall queue && queue.succeeded() && counts.test(queue.content())));
   }
 
   Minimums succeeded(Class<? extends Operation> kind, int least) {

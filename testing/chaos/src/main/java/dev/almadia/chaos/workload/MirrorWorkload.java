@@ -126,7 +126,7 @@ final class MirrorWorkload implements Workload {
   }
 
   private void write(PartitionId to) {
-    long unused = source.produce(to, batches.getAndIncrement() * VALUE_BYTES.size(), VALUE_BYTES);
+    long _ = source.produce(to, batches.getAndIncrement() * VALUE_BYTES.size(), VALUE_BYTES);
   }
 
   /** Counts how often the copy's ends advance once the source has been restarted. */
@@ -237,7 +237,7 @@ final class MirrorWorkload implements Workload {
 
   private boolean writeToCopy(PartitionId partition) {
     long nextOffset = source.end(partition);
-    long unused = copy.produce(partition, 0, VALUE_BYTES);
+    long _ = copy.produce(partition, 0, VALUE_BYTES);
     Value value = new Value(copy.number(), 0, partition.topicId());
     Optional<Seen> stored =
         copy.fetchUpTo(partition, copy.end(partition)).records().stream()
@@ -257,20 +257,15 @@ final class MirrorWorkload implements Workload {
   @Override
   public void close() {
     threads.stop(CALL);
-    Clients.tryTo(
-        () ->
-            mirrors()
-                .delete(
-                    DeleteMirrorRequest.newBuilder()
-                        .setMirror(name)
-                        .setDeleteTopics(true)
-                        .build()));
-    Clients.tryTo(
-        () ->
-            source
-                .client()
-                .admin()
-                .deleteTopic(DeleteTopicRequest.newBuilder().setTopic(name).build()));
+    Clients.tryTo(() ->
+        mirrors()
+            .delete(
+                DeleteMirrorRequest.newBuilder().setMirror(name).setDeleteTopics(true).build()));
+    Clients.tryTo(() ->
+        source
+            .client()
+            .admin()
+            .deleteTopic(DeleteTopicRequest.newBuilder().setTopic(name).build()));
     source.client().close();
     copy.client().close();
     sourceCluster.kill();

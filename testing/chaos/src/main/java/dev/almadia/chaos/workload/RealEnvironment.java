@@ -214,7 +214,7 @@ final class RealEnvironment implements ClientEnvironment {
   void close() {
     channels.forEach(ManagedChannel::shutdownNow);
     // What is under way hears of it on this thread.
-    boolean unused =
+    boolean _ =
         time.runUntil(
             CLOSE_MILLIS_MAX, () -> channels.stream().allMatch(ManagedChannel::isTerminated));
   }

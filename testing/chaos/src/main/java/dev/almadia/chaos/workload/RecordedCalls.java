@@ -120,7 +120,7 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
 
   void trim(PartitionId partition, long beforeOffset) {
     Recorder.Begun<Admin> begun = begin(call -> Admin.trim(call, partition, beforeOffset));
-    var unused =
+    var _ =
         client
             .admin()
             .trimPartition(
@@ -188,9 +188,8 @@ record RecordedCalls(AlmadiaClient client, Recorder recorder, int number, long s
 
   static List<Seen> seen(List<ReadRecord> records) {
     return records.stream()
-        .map(
-            record ->
-                new Seen(record.offset(), Value.decode(record.record().getValue().toByteArray())))
+        .map(record ->
+            new Seen(record.offset(), Value.decode(record.record().getValue().toByteArray())))
         .toList();
   }
 }

@@ -148,14 +148,12 @@ public final class SteadyReaders {
     Map<Integer, Recorder.Begun<FinalRead>> begun = new TreeMap<>();
     List<Stretch> stretches = new ArrayList<>();
     int number = clientsBefore + threads.size();
-    ends.forEach(
-        (partition, end) -> {
-          all.put(partition, new ArrayList<>());
-          stretches.add(new Stretch(partition, 0, end));
-          begun.put(
-              partition,
-              recorder.begin(number, number, call -> FinalRead.begun(call, at(partition))));
-        });
+    ends.forEach((partition, end) -> {
+      all.put(partition, new ArrayList<>());
+      stretches.add(new Stretch(partition, 0, end));
+      begun.put(
+          partition, recorder.begin(number, number, call -> FinalRead.begun(call, at(partition))));
+    });
     try (Subscription subscription = client.subscribe(topic.topic(), stretches)) {
       while (!subscription.isDone() && System.nanoTime() < endNanos) {
         Subscription.Chunk chunk = subscription.poll(POLL);
@@ -167,14 +165,10 @@ public final class SteadyReaders {
         }
       }
       if (subscription.isDone()) {
-        begun.forEach(
-            (partition, read) ->
-                read.complete(
-                    r ->
-                        r.answered(
-                            0,
-                            ends.getOrDefault(partition, 0L),
-                            all.getOrDefault(partition, List.of()))));
+        begun.forEach((partition, read) ->
+            read.complete(r ->
+                r.answered(
+                    0, ends.getOrDefault(partition, 0L), all.getOrDefault(partition, List.of()))));
       }
     }
   }

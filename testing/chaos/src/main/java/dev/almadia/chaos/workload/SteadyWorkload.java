@@ -165,9 +165,8 @@ public final class SteadyWorkload implements Workload {
     }
     reading
         .failures()
-        .forEach(
-            failure ->
-                broken.add(late("a reader is served", String.valueOf(failure.getMessage()))));
+        .forEach(failure ->
+            broken.add(late("a reader is served", String.valueOf(failure.getMessage()))));
     SortedMap<String, Long> operations = new TreeMap<>();
     operations.put("steady applied", meter.acknowledged());
     operations.put("steady failed", meter.failed());

@@ -143,7 +143,7 @@ public final class SteadyWriters implements AutoCloseable {
     Value value = new Value(number, nextSequence++, topic.topicId());
     Sent sent = begin(number, partition, value, sending);
     try {
-      var unused =
+      var _ =
           streams
               .get(number)
               .send(recordOf(value), partition)
@@ -190,7 +190,7 @@ public final class SteadyWriters implements AutoCloseable {
             .setPartition(partition)
             .setBatch(Batches.of(List.of(recordOf(value))))
             .build();
-    var unused =
+    var _ =
         probe
             .to()
             .produceOnce(request, PROBE_DEADLINE)
@@ -227,7 +227,7 @@ public final class SteadyWriters implements AutoCloseable {
 
   private void fail(Sent sent, boolean isProbe, String where, AlmadiaException failure) {
     sent.begun().complete(produce -> failed(produce, failure));
-    long unused = (isProbe ? failedProbes : failed).incrementAndGet();
+    long _ = (isProbe ? failedProbes : failed).incrementAndGet();
     if (failures.size() < FAILURES_KEPT_MAX) {
       String reason = failure.reason().isEmpty() ? failure.code().name() : failure.reason();
       String text = reason + ": " + String.valueOf(failure.getMessage());

@@ -63,7 +63,7 @@ final class TableClient {
       } else if (choice < 97) {
         lookUp();
       } else {
-        boolean unused = readAll();
+        boolean _ = readAll();
       }
     } catch (AlmadiaException | CompletionException e) {
       // Faults make any call fail. A lasting failure also fails the final read.
@@ -96,7 +96,7 @@ final class TableClient {
             .build();
     long endOffset = nextOffset + unsettled.size();
     try {
-      var unused = client.produceOnce(request, DEADLINE).join();
+      var _ = client.produceOnce(request, DEADLINE).join();
     } catch (CompletionException e) {
       AlmadiaException failure = SteadyWriters.of(e);
       if (!failure.reason().equals("EXPECTED_OFFSET_MISMATCH")) {

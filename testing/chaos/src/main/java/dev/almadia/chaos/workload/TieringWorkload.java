@@ -81,7 +81,7 @@ final class TieringWorkload implements Workload {
         () -> {
           List<Integer> sizes =
               random.ints(random.nextInt(1, 5), VALUE_BYTES_MIN, VALUE_BYTES_MAX).boxed().toList();
-          long unused = writer.produce(log, sequence.getAndAdd(sizes.size()), sizes);
+          long _ = writer.produce(log, sequence.getAndAdd(sizes.size()), sizes);
         });
     repeat("tiered-table", table::step);
     threads.repeat("tiered-reader", () -> readAndTrim(reader, log));

@@ -10,11 +10,10 @@ class FaultKindsTest {
   void everyKindHasANameOfItsOwnThatPlansCanHold() {
     assertThat(FaultKinds.all()).extracting(FaultKind::name).doesNotHaveDuplicates();
     assertThat(FaultKinds.all())
-        .allSatisfy(
-            kind -> {
-              assertThat(kind.name()).matches("[a-z]+(-[a-z]+)*");
-              assertThat(kind.text()).isNotBlank().doesNotContain("\n");
-              assertThat(FaultKinds.named(kind.name())).contains(kind);
-            });
+        .allSatisfy(kind -> {
+          assertThat(kind.name()).matches("[a-z]+(-[a-z]+)*");
+          assertThat(kind.text()).isNotBlank().doesNotContain("\n");
+          assertThat(FaultKinds.named(kind.name())).contains(kind);
+        });
   }
 }

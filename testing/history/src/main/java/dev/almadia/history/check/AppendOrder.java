@@ -29,16 +29,15 @@ final class AppendOrder implements Checker {
           known.add(records.get(records.size() - 1).offset(), read.call());
         }
       }
-      partition.cells.forEach(
-          cell -> {
-            Sent sent = cell.sent;
-            if (sent != null
-                && sent.index() == 0
-                && sent.earlier() == null
-                && !sent.produce().placed()) {
-              appends.add(new Append(sent.produce(), cell.offset));
-            }
-          });
+      partition.cells.forEach(cell -> {
+        Sent sent = cell.sent;
+        if (sent != null
+            && sent.index() == 0
+            && sent.earlier() == null
+            && !sent.produce().placed()) {
+          appends.add(new Append(sent.produce(), cell.offset));
+        }
+      });
       check(appends, known, partition, findings);
     }
   }

@@ -58,28 +58,18 @@ final class Evidence {
   }
 
   private void add(Operation operation) {
-    if (operation instanceof Produce produce) {
-      add(produce);
-    } else if (operation instanceof Read read) {
-      of(read.partition()).add(read);
-    } else if (operation instanceof Resolve resolve) {
-      of(resolve.partition()).add(resolve);
-    } else if (operation instanceof Admin admin) {
-      add(admin);
-    } else if (operation instanceof FinalRead whole) {
-      of(whole.partition()).add(whole);
-    } else if (operation instanceof ReplicaLog log) {
-      of(log.partition()).add(log);
-    } else if (operation instanceof Ownership ownership) {
-      of(ownership.tenure(), ownership.partition()).add(ownership);
-    } else if (operation instanceof Commit commit) {
-      of(commit.tenure(), commit.partition()).add(commit);
-    } else if (operation instanceof Transaction transaction) {
-      transactions.add(transaction);
-    } else if (operation instanceof QueueCall call) {
-      add(call);
-    } else {
-      throw new IllegalStateException("No evidence from " + operation.getClass());
+    switch (operation) {
+      case Produce produce -> add(produce);
+      case Read read -> of(read.partition()).add(read);
+      case Resolve resolve -> of(resolve.partition()).add(resolve);
+      case Admin admin -> add(admin);
+      case FinalRead whole -> of(whole.partition()).add(whole);
+      case ReplicaLog log -> of(log.partition()).add(log);
+      case Ownership ownership -> of(ownership.tenure(), ownership.partition()).add(ownership);
+      case Commit commit -> of(commit.tenure(), commit.partition()).add(commit);
+      case Transaction transaction -> transactions.add(transaction);
+      case QueueCall call -> add(call);
+      default -> throw new IllegalStateException("No evidence from " + operation.getClass());
     }
   }
 

@@ -32,15 +32,14 @@ final class GroupCommits implements Checker {
       SortedMap<Long, List<Told>> byReset = new TreeMap<>();
       for (Told told : group.told) {
         long resetNanos = group.lastResetNanos(told.call().completedNanos());
-        byReset.computeIfAbsent(resetNanos, unused -> new ArrayList<>()).add(told);
+        byReset.computeIfAbsent(resetNanos, _ -> new ArrayList<>()).add(told);
       }
-      byReset.forEach(
-          (resetNanos, answers) -> {
-            List<Told> known =
-                group.told.stream().filter(told -> told.sinceNanos() > resetNanos).toList();
-            coversWhatWasTold(group, known, answers, findings);
-            coversEarlierTenures(group, known, answers, findings);
-          });
+      byReset.forEach((resetNanos, answers) -> {
+        List<Told> known =
+            group.told.stream().filter(told -> told.sinceNanos() > resetNanos).toList();
+        coversWhatWasTold(group, known, answers, findings);
+        coversEarlierTenures(group, known, answers, findings);
+      });
       if (!group.isAtMostOnce()) {
         isFounded(group, findings);
       }

@@ -69,10 +69,9 @@ final class GroupDeliveries implements Checker {
     Set<Long> delivered = new HashSet<>();
     readsBySession
         .values()
-        .forEach(
-            reads ->
-                reads.forEach(
-                    read -> read.answer().records().forEach(seen -> delivered.add(seen.offset()))));
+        .forEach(reads ->
+            reads.forEach(
+                read -> read.answer().records().forEach(seen -> delivered.add(seen.offset()))));
     GroupEvidence.Told furthest = group.told.get(0);
     for (GroupEvidence.Told told : group.told) {
       furthest = told.offset() > furthest.offset() ? told : furthest;

@@ -133,11 +133,10 @@ final class PartitionEvidence {
         stored(seen, log.call());
       }
     }
-    cells.forEach(
-        cell -> {
-          Value settled = cell.settled();
-          cell.sent = settled == null ? null : evidence.sent(settled);
-        });
+    cells.forEach(cell -> {
+      Value settled = cell.settled();
+      cell.sent = settled == null ? null : evidence.sent(settled);
+    });
   }
 
   void read(Seen seen, Call call) {

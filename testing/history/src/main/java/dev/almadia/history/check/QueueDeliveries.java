@@ -41,7 +41,7 @@ record QueueDeliveries(QueueEvidence queue, Findings findings) {
             .forEach(other -> checkPair(job, lease, other));
       }
       if (!key.isEmpty()) {
-        keys.computeIfAbsent(key, unused -> new ArrayList<>()).add(job);
+        keys.computeIfAbsent(key, _ -> new ArrayList<>()).add(job);
       }
     }
     keys.values().forEach(this::checkOldestFirst);
@@ -68,11 +68,10 @@ record QueueDeliveries(QueueEvidence queue, Findings findings) {
     // A repeated commit gets the answer of the first.
     if (lease.call.completedNanos() < call.invokedNanos()
         && lease.attempts.stream()
-            .anyMatch(
-                one ->
-                    one.call().invokedNanos() > call.completedNanos()
-                        && one.settle().action() != Action.COMMIT
-                        && one.settle().result() == Result.APPLIED)) {
+            .anyMatch(one ->
+                one.call().invokedNanos() > call.completedNanos()
+                    && one.settle().action() != Action.COMMIT
+                    && one.settle().result() == Result.APPLIED)) {
       add(Rule.TWO_WORKERS, lease, "is settled after an operator ended it in " + call);
     }
     if (((QueueCall.Change) change.content()).rejects()
@@ -123,10 +122,8 @@ record QueueDeliveries(QueueEvidence queue, Findings findings) {
     return lease
         .attempts(action)
         .filter(one -> one.settle().result() == Result.APPLIED)
-        .mapToLong(
-            one ->
-                one.call().invokedNanos()
-                    + TimeUnit.MILLISECONDS.toNanos(one.settle().delayMillis()))
+        .mapToLong(one ->
+            one.call().invokedNanos() + TimeUnit.MILLISECONDS.toNanos(one.settle().delayMillis()))
         .max()
         .orElse(Delivery.AT_ONCE);
   }

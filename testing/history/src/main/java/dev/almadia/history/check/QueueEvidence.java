@@ -111,7 +111,7 @@ final class QueueEvidence {
   }
 
   private Job job(long offset) {
-    return jobs.computeIfAbsent(offset, unused -> new Job());
+    return jobs.computeIfAbsent(offset, _ -> new Job());
   }
 
   private LeaseEvidence lease(long offset, String lease) {

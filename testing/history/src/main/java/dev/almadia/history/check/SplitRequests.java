@@ -18,19 +18,18 @@ final class SplitRequests implements Checker {
     for (PartitionEvidence partition : evidence.durablePartitions()) {
       FinalRead last = partition.last();
       Set<Long> reported = new HashSet<>();
-      partition.cells.forEach(
-          cell -> {
-            Sent sent = cell.sent;
-            if (sent == null || !sent.produce().partition().known()) {
-              return;
-            }
-            String problem = problem(cell, sent, partition, last);
-            if (!problem.isEmpty() && reported.add(sent.produce().id())) {
-              String whole = " of " + sent.produce().values().size() + " values: ";
-              String text = partition.id + " splits " + sent.produce().call() + whole + problem;
-              findings.add(Rule.SPLIT_REQUEST, text, sent.produce().id());
-            }
-          });
+      partition.cells.forEach(cell -> {
+        Sent sent = cell.sent;
+        if (sent == null || !sent.produce().partition().known()) {
+          return;
+        }
+        String problem = problem(cell, sent, partition, last);
+        if (!problem.isEmpty() && reported.add(sent.produce().id())) {
+          String whole = " of " + sent.produce().values().size() + " values: ";
+          String text = partition.id + " splits " + sent.produce().call() + whole + problem;
+          findings.add(Rule.SPLIT_REQUEST, text, sent.produce().id());
+        }
+      });
     }
   }
 

@@ -13,13 +13,12 @@ final class StreamOrder implements Checker {
   public void check(Evidence evidence, Findings findings) {
     for (PartitionEvidence partition : evidence.durablePartitions()) {
       Map<Long, Long> firstOffsets = new HashMap<>();
-      partition.cells.forEach(
-          cell -> {
-            Sent sent = cell.sent;
-            if (sent != null && sent.index() == 0) {
-              firstOffsets.putIfAbsent(sent.produce().id(), cell.offset);
-            }
-          });
+      partition.cells.forEach(cell -> {
+        Sent sent = cell.sent;
+        if (sent != null && sent.index() == 0) {
+          firstOffsets.putIfAbsent(sent.produce().id(), cell.offset);
+        }
+      });
       Map<Long, Last> sessions = new HashMap<>();
       for (Produce produce : evidence.produces()) {
         Long offset = firstOffsets.get(produce.id());

@@ -38,12 +38,11 @@ final class TimeLookups implements Checker {
             ? last.logStartOffset()
             : Math.max(partition.logStartMax, partition.trimmableBefore);
     List<OffsetEvidence> cells = new ArrayList<>();
-    partition.cells.forEach(
-        cell -> {
-          if (cell.offset >= start && cell.timestampMillis != Seen.NO_TIME) {
-            cells.add(cell);
-          }
-        });
+    partition.cells.forEach(cell -> {
+      if (cell.offset >= start && cell.timestampMillis != Seen.NO_TIME) {
+        cells.add(cell);
+      }
+    });
     long[] highestMillis = new long[cells.size()];
     long[] knownNanos = new long[cells.size()];
     for (int i = 0; i < cells.size(); i++) {

@@ -125,9 +125,8 @@ final class TransactionAtomicity implements Checker {
       for (Transaction commit : transaction.commits) {
         commit.answer().released().stream()
             .filter(released -> released.partition().equals(partition.id))
-            .forEach(
-                released ->
-                    checkAnswer(commit, released.firstOffset(), found, part.values().size()));
+            .forEach(released ->
+                checkAnswer(commit, released.firstOffset(), found, part.values().size()));
       }
     }
 

@@ -219,10 +219,8 @@ final class HistoryBuilder {
   HistoryBuilder decides(
       String id, Content content, Verdict verdict, Transaction.Released... released) {
     return transaction(Kind.COMMIT, new Identity(id, 16, "app", 1), content)
-        .last(
-            commit ->
-                ((Transaction) commit)
-                    .answered(new Transaction.Answer(verdict, List.of(released))));
+        .last(commit ->
+            ((Transaction) commit).answered(new Transaction.Answer(verdict, List.of(released))));
   }
 
   HistoryBuilder queue(QueueCall.Content... calls) {

@@ -399,15 +399,14 @@ enum Mutation {
             Admin.class,
             admin ->
                 admin.action() == Admin.Action.CREATE && admin.partition().topicId() == topicId);
-    return made.flatMap(
-            create ->
-                find(
-                    history,
-                    Produce.class,
-                    ack ->
-                        ack.succeeded()
-                            && ack.sending().attempts() == 1
-                            && ack.call().precedes(create.call())))
+    return made.flatMap(create ->
+            find(
+                history,
+                Produce.class,
+                ack ->
+                    ack.succeeded()
+                        && ack.sending().attempts() == 1
+                        && ack.call().precedes(create.call())))
         .map(ack -> ack.values().get(0));
   }
 

@@ -205,11 +205,10 @@ final class ReferenceRun {
       client.subscribed = false;
     } else if (offset >= 0 && chance < 9) {
       boolean toldNothing = chance == 1;
-      begun.complete(
-          produce ->
-              produce.partition().known() || !toldNothing
-                  ? produce.applied(log.id.partition(), offset)
-                  : produce.applied(Produce.NO_OFFSET));
+      begun.complete(produce ->
+          produce.partition().known() || !toldNothing
+              ? produce.applied(log.id.partition(), offset)
+              : produce.applied(Produce.NO_OFFSET));
     } else if (copies.isEmpty() && !pending && chance < 6) {
       begun.complete(produce -> produce.notApplied("not leader"));
     } else {
@@ -290,15 +289,14 @@ final class ReferenceRun {
           after(
               1 + random.nextInt(20),
               () -> {
-                begun.complete(
-                    read -> {
-                      boolean same = read.call().session() == client.session;
-                      if (same && read.kind() != Read.Kind.FETCH && answer.nextOffset() >= 0) {
-                        client.subscribed = true;
-                        client.position = answer.nextOffset();
-                      }
-                      return read.answered(answer);
-                    });
+                begun.complete(read -> {
+                  boolean same = read.call().session() == client.session;
+                  if (same && read.kind() != Read.Kind.FETCH && answer.nextOffset() >= 0) {
+                    client.subscribed = true;
+                    client.position = answer.nextOffset();
+                  }
+                  return read.answered(answer);
+                });
                 next(client);
               });
         });

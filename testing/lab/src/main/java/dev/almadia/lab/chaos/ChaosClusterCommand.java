@@ -108,7 +108,7 @@ final class ChaosClusterCommand extends ConsoleCommand {
 
   private void print(JsonObject line) {
     console.out().println(line);
-    boolean unused = console.flush();
+    boolean _ = console.flush();
   }
 
   private void readLines() {

@@ -102,7 +102,7 @@ final class ChaosExecCommand extends ConsoleCommand {
   private int run(Process process, ProcessCluster cluster, ExecSchedule schedule)
       throws IOException, InterruptedException {
     startNanos = System.nanoTime();
-    var unused = process.onExit().thenRun(cluster::stopWaiting);
+    var _ = process.onExit().thenRun(cluster::stopWaiting);
     try {
       inject(cluster, schedule);
     } catch (SiteException e) {

@@ -47,15 +47,14 @@ record FaultLine(Verb verb, List<Set<Integer>> groups, int delayMillis) {
       return choices.stream()
           .filter(verb -> verb.word().equalsIgnoreCase(word))
           .findFirst()
-          .orElseThrow(
-              () ->
-                  CliException.usage(
-                      "no "
-                          + what
-                          + " '"
-                          + word
-                          + "'; use one of: "
-                          + choices.stream().map(Verb::word).collect(Collectors.joining(", "))));
+          .orElseThrow(() ->
+              CliException.usage(
+                  "no "
+                      + what
+                      + " '"
+                      + word
+                      + "'; use one of: "
+                      + choices.stream().map(Verb::word).collect(Collectors.joining(", "))));
     }
   }
 

@@ -286,7 +286,7 @@ final class SimulateCommand implements Callable<Integer> {
       new Output(console, format).tree(SimulateJson.of(spec, result), new Table());
     }
     // A reader that has gone (head, less) is no failure.
-    boolean unused = console.flush();
+    boolean _ = console.flush();
     return result.violation() == null ? ExitCode.OK : ExitCode.UNHEALTHY;
   }
 

@@ -75,7 +75,7 @@ final class SimulateSearch {
       results.add(result);
       if (report.format() == GlobalOptions.Format.table) {
         console.out().print(SearchReport.line(result) + "\n");
-        boolean unused = console.flush();
+        boolean _ = console.flush();
       }
     }
     List<Failure> failures = results.stream().flatMap(one -> one.failures().stream()).toList();

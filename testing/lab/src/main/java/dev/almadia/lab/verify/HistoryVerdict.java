@@ -46,13 +46,12 @@ final class HistoryVerdict {
     JsonObject operations = new JsonObject();
     counts
         .kinds()
-        .forEach(
-            (kind, count) -> {
-              JsonObject item = new JsonObject();
-              item.addProperty("begun", count.begun());
-              item.addProperty("succeeded", count.succeeded());
-              operations.add(kind, item);
-            });
+        .forEach((kind, count) -> {
+          JsonObject item = new JsonObject();
+          item.addProperty("begun", count.begun());
+          item.addProperty("succeeded", count.succeeded());
+          operations.add(kind, item);
+        });
     JsonArray broken = new JsonArray();
     for (Anomaly anomaly : anomalies) {
       JsonObject item = new JsonObject();
@@ -77,9 +76,8 @@ final class HistoryVerdict {
     Table table = new Table("OPERATION", "BEGUN", "SUCCEEDED");
     counts
         .kinds()
-        .forEach(
-            (kind, count) ->
-                table.row(kind, Units.count(count.begun()), Units.count(count.succeeded())));
+        .forEach((kind, count) ->
+            table.row(kind, Units.count(count.begun()), Units.count(count.succeeded())));
     StringBuilder text = new StringBuilder(table.render());
     anomalies.forEach(anomaly -> text.append("broken: ").append(anomaly).append('\n'));
     tooLittle.forEach(reason -> text.append("proves too little: ").append(reason).append('\n'));

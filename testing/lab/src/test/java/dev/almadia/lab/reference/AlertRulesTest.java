@@ -36,9 +36,8 @@ class AlertRulesTest {
     return Pattern.compile("(?=- alert:)")
         .splitAsStream(read(RULES))
         .skip(1)
-        .map(
-            rule ->
-                new Alert(field(rule, "alert"), field(rule, "explain"), field(rule, "runbook")));
+        .map(rule ->
+            new Alert(field(rule, "alert"), field(rule, "explain"), field(rule, "runbook")));
   }
 
   @ParameterizedTest

@@ -186,13 +186,12 @@ class ManualTest {
     if (!command.getSubcommands().isEmpty()) {
       for (String example : command.getCommandSpec().usageMessage().footer()) {
         commandsOf(example)
-            .forEach(
-                words ->
-                    command
-                        .getCommandSpec()
-                        .root()
-                        .commandLine()
-                        .parseArgs(words.toArray(String[]::new)));
+            .forEach(words ->
+                command
+                    .getCommandSpec()
+                    .root()
+                    .commandLine()
+                    .parseArgs(words.toArray(String[]::new)));
       }
     }
     command.getSubcommands().values().forEach(this::assertHelp);

@@ -71,13 +71,12 @@ final class ReferenceTables {
   private static String topicSettings() {
     Map<String, String> byKey = new LinkedHashMap<>();
     comments("topic_service.proto")
-        .forEach(
-            (field, comment) -> {
-              Matcher key = KEY.matcher(comment);
-              if (key.find()) {
-                byKey.put(key.group(1), inCliTerms(comment.substring(0, key.start())));
-              }
-            });
+        .forEach((field, comment) -> {
+          Matcher key = KEY.matcher(comment);
+          if (key.find()) {
+            byKey.put(key.group(1), inCliTerms(comment.substring(0, key.start())));
+          }
+        });
     StringBuilder out = new StringBuilder(header("Key", "Values", "Meaning"));
     for (String key : TopicConfigs.KEYS) {
       row(out, code(key), code(values(key)), byKey.getOrDefault(key, "no comment in the proto"));

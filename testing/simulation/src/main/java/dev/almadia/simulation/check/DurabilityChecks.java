@@ -246,7 +246,7 @@ final class DurabilityChecks {
     ledger.sent(append.term(), append.prev().index(), prevTerm);
     for (Entry entry : append.entries()) {
       ledger.sent(append.term(), entry.index(), entry.term());
-      Known unused = meet(append.from(), ledger, entry, prevTerm);
+      Known _ = meet(append.from(), ledger, entry, prevTerm);
       prevTerm = entry.term();
     }
   }

@@ -116,12 +116,11 @@ final class GroupLedger {
   /** Names the replicas of a mask, for messages. */
   List<String> replicasIn(long mask) {
     TreeSet<Integer> in = new TreeSet<>();
-    bits.forEach(
-        (replica, bit) -> {
-          if ((mask & bit) != 0) {
-            in.add(replica);
-          }
-        });
+    bits.forEach((replica, bit) -> {
+      if ((mask & bit) != 0) {
+        in.add(replica);
+      }
+    });
     return in.stream().map(ReplicaId::show).toList();
   }
 

@@ -76,7 +76,7 @@ public final class QueueTableChecks {
             broker.id(),
             ByteSlice.of(state.toByteArray()).crc32c(),
             state.getStepsList().stream().map(QueueStep::getQueueId).toList());
-    var known = tables.computeIfAbsent(view.groupId(), unused -> new TreeMap<>());
+    var known = tables.computeIfAbsent(view.groupId(), _ -> new TreeMap<>());
     var newest = known.lastEntry();
     Table other = known.putIfAbsent(view.appliedIndex(), table);
     BiConsumer<String, String> broken =
@@ -86,7 +86,7 @@ public final class QueueTableChecks {
       broken.accept("queue tables are equal at equal index", "broker " + other.broker + " differs");
     }
     if (newest != null && newest.getKey() < view.appliedIndex()) {
-      Set<Long> dropped = droppedIds.computeIfAbsent(view.groupId(), unused -> new TreeSet<>());
+      Set<Long> dropped = droppedIds.computeIfAbsent(view.groupId(), _ -> new TreeSet<>());
       newest.getValue().queueIds.stream()
           .filter(id -> !table.queueIds.contains(id))
           .forEach(dropped::add);

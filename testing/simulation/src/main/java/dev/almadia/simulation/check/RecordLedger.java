@@ -185,7 +185,7 @@ public final class RecordLedger {
 
   private void index(Record record, long offset) {
     if (record.hasKey()) {
-      offsetsByKey.computeIfAbsent(record.getKey(), unused -> new TreeSet<>()).add(offset);
+      offsetsByKey.computeIfAbsent(record.getKey(), _ -> new TreeSet<>()).add(offset);
     }
   }
 

@@ -28,8 +28,7 @@ public final class SegmentChecks {
   }
 
   public SegmentLedger of(long groupId) {
-    return ledgers.computeIfAbsent(
-        groupId, unused -> new SegmentLedger(violations, groupId, restores));
+    return ledgers.computeIfAbsent(groupId, _ -> new SegmentLedger(violations, groupId, restores));
   }
 
   /** The ledgers of later partitions go on after a restore, instead of ending with it. */

@@ -136,11 +136,11 @@ public final class SegmentLedger {
   }
 
   public void finished(int brokerId, String name, byte[] bytes) {
-    if (!Arrays.equals(bytes, contents.computeIfAbsent(name, unused -> bytes))) {
+    if (!Arrays.equals(bytes, contents.computeIfAbsent(name, _ -> bytes))) {
       broken(
           "G2", "a segment has the same bytes everywhere", name + " differs on broker " + brokerId);
     }
-    makers.computeIfAbsent(name, unused -> new TreeSet<>()).add(brokerId);
+    makers.computeIfAbsent(name, _ -> new TreeSet<>()).add(brokerId);
   }
 
   /** A replica with this list has deleted a file. This ledger may lag behind it. */
@@ -301,11 +301,10 @@ public final class SegmentLedger {
   private void markUploaded(long endOffset) {
     listed
         .headMap(endOffset, true)
-        .replaceAll(
-            (end, segment) -> {
-              checkUploaded(segment.getName());
-              return segment.toBuilder().setUploaded(true).build();
-            });
+        .replaceAll((end, segment) -> {
+          checkUploaded(segment.getName());
+          return segment.toBuilder().setUploaded(true).build();
+        });
   }
 
   private void checkUploaded(String name) {
@@ -425,11 +424,10 @@ public final class SegmentLedger {
   /** Whether a value among these records can still be read. */
   private boolean hasKept(Set<Long> offsets) {
     return offsets.stream()
-        .anyMatch(
-            offset ->
-                offset >= startOffset
-                    && !records.isRemoved(offset)
-                    && records.at(offset).record().hasValue());
+        .anyMatch(offset ->
+            offset >= startOffset
+                && !records.isRemoved(offset)
+                && records.at(offset).record().hasValue());
   }
 
   private long compactedBefore() {

@@ -96,7 +96,7 @@ public final class DamagedStart {
                   cluster.world().network().hostOf(process).ticker()))
           .askCluster(question, new Answer());
     }
-    var unused = process.afterMillis(TURN_MILLIS, () -> turn(turn + 1));
+    var _ = process.afterMillis(TURN_MILLIS, () -> turn(turn + 1));
   }
 
   private boolean isOnDamagedDisk() {

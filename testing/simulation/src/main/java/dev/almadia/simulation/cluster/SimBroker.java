@@ -286,19 +286,17 @@ public final class SimBroker implements BrokerWatch {
     boolean internal = port.equals(Hosts.INTERNAL);
     List<ServerServiceDefinition> guarded =
         services.stream()
-            .map(
-                service ->
-                    internal
-                        ? marked(ports.forBrokers(service))
-                        : ServerInterceptors.intercept(service, ports.interceptors(false)))
-            .map(
-                service ->
-                    world.options().secure()
-                        ? ServerInterceptors.intercept(service, new SimCertificates(internal))
-                        : service)
+            .map(service ->
+                internal
+                    ? marked(ports.forBrokers(service))
+                    : ServerInterceptors.intercept(service, ports.interceptors(false)))
+            .map(service ->
+                world.options().secure()
+                    ? ServerInterceptors.intercept(service, new SimCertificates(internal))
+                    : service)
             .toList();
     SimServer server = new SimServer(world.network(), process, port, guarded);
-    var unused = server.start();
+    var _ = server.start();
     return server;
   }
 
@@ -513,7 +511,7 @@ public final class SimBroker implements BrokerWatch {
     SimServer forClients = stopping.servers().get(0);
     SimServer forBrokers = stopping.servers().get(1);
     running.beginShutdown();
-    var unused = forClients.shutdown();
+    var _ = forClients.shutdown();
     advance(
         stopping,
         List.of(
@@ -712,20 +710,18 @@ public final class SimBroker implements BrokerWatch {
     private void noteBrokers(MetadataImage before, MetadataImage after) {
       before
           .brokers()
-          .forEach(
-              (broker, known) -> {
-                if (!after.brokers().containsKey(broker)) {
-                  world.invariants().removed(after.revision(), broker, known.incarnation());
-                }
-              });
+          .forEach((broker, known) -> {
+            if (!after.brokers().containsKey(broker)) {
+              world.invariants().removed(after.revision(), broker, known.incarnation());
+            }
+          });
       after
           .brokers()
-          .forEach(
-              (broker, known) -> {
-                if (!before.brokers().containsKey(broker)) {
-                  world.invariants().registered(after.revision(), broker, known.incarnation());
-                }
-              });
+          .forEach((broker, known) -> {
+            if (!before.brokers().containsKey(broker)) {
+              world.invariants().registered(after.revision(), broker, known.incarnation());
+            }
+          });
     }
 
     @Override

@@ -329,7 +329,7 @@ public final class SimBucket {
               Async.whenDone(
                   served,
                   (result, thrown) -> {
-                    boolean unused =
+                    boolean _ =
                         thrown == null
                             ? response.complete(result)
                             : response.completeExceptionally(thrown);
@@ -380,7 +380,7 @@ public final class SimBucket {
       if (isSwapped) {
         return;
       }
-      if (!Arrays.equals(right, rightBytes.computeIfAbsent(key, unused -> right))) {
+      if (!Arrays.equals(right, rightBytes.computeIfAbsent(key, _ -> right))) {
         violations.add("G2", "no key is written with two contents", key);
       } else if (isRight(key, stored)) {
         harmed.remove(key);
@@ -445,14 +445,13 @@ public final class SimBucket {
 
     private List<Item> itemsIn(String folder) {
       return mounted.subMap(folder, folder + Character.MAX_VALUE).entrySet().stream()
-          .map(
-              object -> {
-                String name = object.getKey().substring(folder.length());
-                Stored stored = object.getValue();
-                return name.contains("/")
-                    ? new Item(name.substring(0, name.indexOf('/') + 1), 0, 0)
-                    : new Item(name, stored.bytes().length, stored.writtenMs());
-              })
+          .map(object -> {
+            String name = object.getKey().substring(folder.length());
+            Stored stored = object.getValue();
+            return name.contains("/")
+                ? new Item(name.substring(0, name.indexOf('/') + 1), 0, 0)
+                : new Item(name, stored.bytes().length, stored.writtenMs());
+          })
           .distinct()
           .toList();
     }

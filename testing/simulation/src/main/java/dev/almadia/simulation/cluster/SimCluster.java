@@ -163,7 +163,7 @@ public final class SimCluster {
                 world
                     .violations()
                     .add("G12", "no client breaks", "client " + -id + ": " + told(thrown)));
-    var unused = world.network().start(process);
+    var _ = world.network().start(process);
     return process;
   }
 
@@ -241,7 +241,7 @@ public final class SimCluster {
       RunningBroker running = broker.running();
       GroupView view = running == null ? null : running.node().view(MetadataImage.METADATA_GROUP);
       if (running != null && view != null && view.role() == Role.LEADER) {
-        var unused = running.proposeMetadata(command.setTimeMs(running.wallMillis()).build());
+        var _ = running.proposeMetadata(command.setTimeMs(running.wallMillis()).build());
       }
     }
   }

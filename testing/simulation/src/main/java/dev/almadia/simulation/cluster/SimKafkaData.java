@@ -87,9 +87,8 @@ public final class SimKafkaData {
     return ServerServiceDefinition.builder(DecisionServiceGrpc.SERVICE_NAME)
         .addMethod(
             DecisionServiceGrpc.getDecideMethod(),
-            Answers.unary(
-                (request, call) ->
-                    Async.ifAccepted(running.checkServing(), ok -> decide(request, call))))
+            Answers.unary((request, call) ->
+                Async.ifAccepted(running.checkServing(), ok -> decide(request, call))))
         .build();
   }
 
@@ -99,13 +98,12 @@ public final class SimKafkaData {
         request.getKafka().toBuilder().setNextProducerId(data.appends().newProducerId());
     return calls
         .coordinatorOf(sent.getName())
-        .thenCompose(
-            coordinator -> {
-              if (sent.getAdd().getGroupIdsList().contains(OWN_GROUP)) {
-                sent.getAddBuilder().setGroupIds(0, coordinator);
-              }
-              return calls.send(sent.build(), call);
-            })
+        .thenCompose(coordinator -> {
+          if (sent.getAdd().getGroupIdsList().contains(OWN_GROUP)) {
+            sent.getAddBuilder().setGroupIds(0, coordinator);
+          }
+          return calls.send(sent.build(), call);
+        })
         .thenApply(response -> DecideResponse.newBuilder().setKafka(response).build());
   }
 
@@ -114,16 +112,13 @@ public final class SimKafkaData {
     return ServerServiceDefinition.builder(CoordinatorServiceGrpc.SERVICE_NAME)
         .addMethod(
             CoordinatorServiceGrpc.getKafkaGroupMethod(),
-            Answers.unary(
-                (request, call) ->
-                    Async.ifAccepted(running.checkServing(), ok -> calls.send(request))))
+            Answers.unary((request, call) ->
+                Async.ifAccepted(running.checkServing(), ok -> calls.send(request))))
         .addMethod(
             CoordinatorServiceGrpc.getReadGroupsMethod(),
-            Answers.unary(
-                (request, call) ->
-                    Async.ifAccepted(
-                            running.checkServing(), ok -> calls.describe(request.getGroups(0)))
-                        .thenApply(SimKafkaGroups::responseOf)))
+            Answers.unary((request, call) ->
+                Async.ifAccepted(running.checkServing(), ok -> calls.describe(request.getGroups(0)))
+                    .thenApply(SimKafkaGroups::responseOf)))
         .build();
   }
 

@@ -44,7 +44,7 @@ public final class SimKafkaGroups {
                 out, Async.ifAccepted(running.checkServing(), serving -> calls.send(request)));
           }
 
-          /** Reads one group, as OffsetFetch does. */
+          // Reads one group, as OffsetFetch does.
           @Override
           public void readGroups(
               ReadGroupsRequest request, StreamObserver<ReadGroupsResponse> out) {
@@ -55,7 +55,7 @@ public final class SimKafkaGroups {
                     .thenApply(SimKafkaGroups::responseOf));
           }
         };
-    var unused = new SimServer(network, process, PORT, List.of(service.bindService())).start();
+    var _ = new SimServer(network, process, PORT, List.of(service.bindService())).start();
   }
 
   static ReadGroupsResponse responseOf(Optional<GroupRecord> group) {

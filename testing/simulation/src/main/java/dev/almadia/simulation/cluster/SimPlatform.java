@@ -117,11 +117,10 @@ final class SimPlatform implements Platform {
         .after(
             ground.speed().readNanos(ground.process().random()),
             () ->
-                onDisk(
-                    () -> {
-                      readsWaiting--;
-                      work.run();
-                    }));
+                onDisk(() -> {
+                  readsWaiting--;
+                  work.run();
+                }));
   }
 
   private void onDisk(Runnable work) {
@@ -207,7 +206,7 @@ final class SimPlatform implements Platform {
   /** Pending writes reach the disk, and the process dies before it learns that. */
   void writeUnheard() {
     if (writer != null) {
-      int unused = writer.doWork();
+      int _ = writer.doWork();
     }
   }
 

@@ -58,7 +58,7 @@ final class StepDownCheck {
         }
       }
     }
-    EventLoop.Event unused = cluster.loop().after(LOOK_NANOS, this::watch);
+    EventLoop.Event _ = cluster.loop().after(LOOK_NANOS, this::watch);
   }
 
   private boolean isLeft(SimBroker broker, GroupView view) {

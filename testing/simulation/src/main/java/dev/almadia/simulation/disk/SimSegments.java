@@ -71,11 +71,10 @@ public final class SimSegments implements SegmentFiles {
   public Map<Long, Map<String, Long>> restore() {
     deleted.clear();
     Map<Long, Map<String, Long>> sizes = new TreeMap<>();
-    files.forEach(
-        (file, content) ->
-            sizes
-                .computeIfAbsent(file.groupId(), unused -> new TreeMap<>())
-                .put(file.name(), (long) content.length));
+    files.forEach((file, content) ->
+        sizes
+            .computeIfAbsent(file.groupId(), _ -> new TreeMap<>())
+            .put(file.name(), (long) content.length));
     return sizes;
   }
 
@@ -241,12 +240,11 @@ public final class SimSegments implements SegmentFiles {
   }
 
   void powerLoss() {
-    deleted.forEach(
-        (name, content) -> {
-          if (random.chance(0.5) && !files.containsKey(name)) {
-            put(name, content);
-          }
-        });
+    deleted.forEach((name, content) -> {
+      if (random.chance(0.5) && !files.containsKey(name)) {
+        put(name, content);
+      }
+    });
     deleted.clear();
   }
 

@@ -91,7 +91,7 @@ public final class ActiveFault {
 
   /** Runs a step after a delay, unless the fault has ended by then. */
   public void later(long millis, Runnable step) {
-    var unused =
+    var _ =
         injector
             .loop()
             .after(

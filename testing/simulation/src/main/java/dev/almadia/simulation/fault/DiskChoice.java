@@ -57,22 +57,18 @@ record DiskChoice(MetadataImage image, SortedMap<Integer, SimDisk> disks) {
   /** Whether some replica's configuration has a majority whose logs are not newer than its own. */
   boolean canElect(long groupId) {
     Map<Integer, Replica> replicas = new TreeMap<>();
-    disks.forEach(
-        (broker, disk) -> {
-          Replica replica = replicaOn(broker, disk, groupId);
-          if (replica != null) {
-            replicas.put(replica.id(), replica);
-          }
-        });
+    disks.forEach((broker, disk) -> {
+      Replica replica = replicaOn(broker, disk, groupId);
+      if (replica != null) {
+        replicas.put(replica.id(), replica);
+      }
+    });
     return replicas.values().stream()
         .filter(Replica::mayCampaign)
-        .anyMatch(
-            candidate ->
-                new QuorumMath(candidate.config())
-                    .isQuorum(
-                        id ->
-                            replicas.containsKey(id)
-                                && BY_LOG.compare(replicas.get(id), candidate) <= 0));
+        .anyMatch(candidate ->
+            new QuorumMath(candidate.config())
+                .isQuorum(id ->
+                    replicas.containsKey(id) && BY_LOG.compare(replicas.get(id), candidate) <= 0));
   }
 
   /** Whether the disk has a replica of the Raft group, or will open one of its first members. */

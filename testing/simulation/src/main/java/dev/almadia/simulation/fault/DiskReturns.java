@@ -119,12 +119,11 @@ final class DiskReturns {
           && !disk.isPutBack()
           && choice.holds(broker.id(), disk, groupId)) {
         fewestSwaps(choice.with(broker.id(), disk), groupId, rest)
-            .ifPresent(
-                more -> {
-                  List<Swap> all = new ArrayList<>(more);
-                  all.add(new Swap(broker.id(), disk));
-                  found.add(all);
-                });
+            .ifPresent(more -> {
+              List<Swap> all = new ArrayList<>(more);
+              all.add(new Swap(broker.id(), disk));
+              found.add(all);
+            });
       }
     }
     return found.stream().min(Comparator.comparingInt(List::size));
@@ -137,7 +136,7 @@ final class DiskReturns {
     int broker = caller.random().pick(cluster.deployed());
     for (TopicImage topic : cluster.image().topics().values()) {
       if (topic.replicationFactor() < REPLICAS) {
-        var unused =
+        var _ =
             ClusterServiceGrpc.newFutureStub(cluster.channel(caller, broker))
                 .changeReplicationFactor(
                     ChangeReplicationFactorRequest.newBuilder()

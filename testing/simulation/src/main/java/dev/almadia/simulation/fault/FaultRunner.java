@@ -67,7 +67,7 @@ public final class FaultRunner {
   /** The plan starts now, on a cluster whose brokers run. */
   public void start() {
     for (PlannedFault planned : plan.without(dropped)) {
-      var unused = loop.after(planned.atNanos(), () -> due(planned));
+      var _ = loop.after(planned.atNanos(), () -> due(planned));
     }
     supervise();
     if (plan.atElections()) {
@@ -85,7 +85,7 @@ public final class FaultRunner {
       return;
     }
     waiting.add(planned);
-    var unused =
+    var _ =
         loop.after(
             WAIT_NANOS_MAX,
             () -> {
@@ -108,12 +108,12 @@ public final class FaultRunner {
       }
       leadersSeen = leaders;
     }
-    var unused = loop.after(WATCH_NANOS, this::watchLeaders);
+    var _ = loop.after(WATCH_NANOS, this::watchLeaders);
   }
 
   private void supervise() {
     injector.supervise();
-    var unused = loop.after(SUPERVISE_NANOS, this::supervise);
+    var _ = loop.after(SUPERVISE_NANOS, this::supervise);
   }
 
   private void begin(PlannedFault planned) {
@@ -124,7 +124,7 @@ public final class FaultRunner {
     ActiveFault effects = injector.open(random.split("hold", planned.number()), endNanos);
     Active one = new Active(planned, effects);
     active.add(one);
-    var unused = loop.at(endNanos, () -> end(one));
+    var _ = loop.at(endNanos, () -> end(one));
     planned.fault().begin(effects);
   }
 

@@ -59,7 +59,7 @@ public record FaultShape(int brokers, int clients, List<Integer> victims) {
     List<Integer> left = all();
     List<Integer> order = new ArrayList<>();
     while (!left.isEmpty()) {
-      order.add(left.remove(random.below(left.size())));
+      order.add(left.remove(/* index */ random.below(left.size())));
     }
     return order;
   }

@@ -124,7 +124,7 @@ final class Operator {
       RunningBroker running = broker.running();
       GroupView view = running == null ? null : running.node().view(MetadataImage.METADATA_GROUP);
       if (running != null && view != null && view.role() == Role.LEADER) {
-        var unused = running.proposeMetadata(command.setTimeMs(running.wallMillis()).build());
+        var _ = running.proposeMetadata(command.setTimeMs(running.wallMillis()).build());
       }
     }
   }

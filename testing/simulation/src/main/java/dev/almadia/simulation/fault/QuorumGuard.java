@@ -54,11 +54,9 @@ final class QuorumGuard {
     // What is not known to have members yet may have been created and promised something.
     return !configs.isEmpty()
         && configs.stream()
-            .allMatch(
-                config ->
-                    keepsMajority(groupId, config.voters(), brokerId)
-                        && (!config.isJoint()
-                            || keepsMajority(groupId, config.outgoing(), brokerId)));
+            .allMatch(config ->
+                keepsMajority(groupId, config.voters(), brokerId)
+                    && (!config.isJoint() || keepsMajority(groupId, config.outgoing(), brokerId)));
   }
 
   private List<GroupConfig> possible(long groupId) {

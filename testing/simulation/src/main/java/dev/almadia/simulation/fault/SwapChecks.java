@@ -58,7 +58,7 @@ final class SwapChecks {
   /** The metadata leader may judge at any moment of the wait, and commit much later. */
   private void checkWait(SimBroker broker, BrokerImage known, DiskChoice others) {
     if (!admitted.contains(broker.disk().incarnation())) {
-      needing.computeIfAbsent(broker.disk().incarnation(), unused -> needing(broker.id(), others));
+      needing.computeIfAbsent(broker.disk().incarnation(), _ -> needing(broker.id(), others));
     }
     for (SimDisk disk : broker.disks()) {
       List<Long> groups = needing.getOrDefault(disk.incarnation(), List.of());
@@ -77,11 +77,10 @@ final class SwapChecks {
 
   private static List<Long> needing(int broker, DiskChoice others) {
     List<Long> groups = others.stuck();
-    groups.removeIf(
-        groupId -> {
-          PartitionOfTopic placed = others.image().partitionOf(groupId);
-          return placed != null && !placed.partition().touches(broker);
-        });
+    groups.removeIf(groupId -> {
+      PartitionOfTopic placed = others.image().partitionOf(groupId);
+      return placed != null && !placed.partition().touches(broker);
+    });
     return groups;
   }
 

@@ -131,14 +131,14 @@ public final class SimTimers extends AbstractExecutorService implements Schedule
       try {
         V value = body.call();
         if (periodNanos < 0) {
-          boolean unused = complete(value);
+          boolean _ = complete(value);
           return;
         }
       } catch (RuntimeException e) {
-        boolean unused = completeExceptionally(e);
+        boolean _ = completeExceptionally(e);
         throw e;
       } catch (Exception e) {
-        boolean unused = completeExceptionally(e);
+        boolean _ = completeExceptionally(e);
         throw new IllegalStateException(e);
       }
       if (!shutdown && !isDone()) {

@@ -93,11 +93,10 @@ final class Dial {
     SimSocket accepted = socket.peer();
     there
         .process()
-        .run(
-            () -> {
-              acceptor.accept(accepted);
-              accepted.send(() -> connected(socket));
-            });
+        .run(() -> {
+          acceptor.accept(accepted);
+          accepted.send(() -> connected(socket));
+        });
   }
 
   private void connected(SimSocket socket) {

@@ -36,7 +36,7 @@ final class InboundLink {
   /** A frame that arrived before arrives again. */
   void ghost(int from, Frame frame) {
     links.trace("frame of {} arrives again", from);
-    boolean unused = links.receive(from, frame);
+    boolean _ = links.receive(from, frame);
   }
 
   void end() {

@@ -96,11 +96,9 @@ public final class LateCalls {
           .afterMillis(
               1,
               Context.current()
-                  .wrap(
-                      () ->
-                          listener.onClose(
-                              Status.UNAVAILABLE.withDescription("a proxy stalls"),
-                              new Metadata())));
+                  .wrap(() ->
+                      listener.onClose(
+                          Status.UNAVAILABLE.withDescription("a proxy stalls"), new Metadata())));
     }
 
     @Override
@@ -131,7 +129,7 @@ public final class LateCalls {
             @Override
             public void onClose(Status status, Metadata trailers) {
               held--;
-              var unused = onward.shutdown();
+              var _ = onward.shutdown();
             }
           },
           headers);

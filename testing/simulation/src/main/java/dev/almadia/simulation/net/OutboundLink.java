@@ -233,11 +233,10 @@ final class OutboundLink {
       }
       made.peer()
           .process()
-          .run(
-              () -> {
-                underWay(frame).remove(frame.bytes());
-                made.peer().read(() -> atPeer(made).receive(frame));
-              });
+          .run(() -> {
+            underWay(frame).remove(frame.bytes());
+            made.peer().read(() -> atPeer(made).receive(frame));
+          });
     }
 
     /** A second arrival of a frame, maybe long after the link that carried it has ended. */

@@ -136,12 +136,11 @@ final class ServerConnection {
   /** The client shall send new calls elsewhere. */
   void goAway() {
     SimSocket there = socket.peer();
-    socket.send(
-        () -> {
-          if (there.app() instanceof ClientConnection client) {
-            client.goneAway();
-          }
-        });
+    socket.send(() -> {
+      if (there.app() instanceof ClientConnection client) {
+        client.goneAway();
+      }
+    });
   }
 
   /** Ends it and all its calls. */

@@ -90,7 +90,7 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     Deadline result = first == null ? other : first;
     if (result != null) {
       try {
-        boolean unused =
+        boolean _ =
             result.isBefore(Deadline.after(0, TimeUnit.NANOSECONDS, channel.host().ticker()));
       } catch (AssertionError e) {
         throw new IllegalStateException("the deadline of a call is not of its process", e);
@@ -153,13 +153,12 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     }
     byte[] bytes = way().carry(Wire.bytes(method.streamRequest(message)));
     out.sent(bytes.length);
-    transmit(
-        () -> {
-          SimServerCall<?, ?> there = exchange.server;
-          if (there != null) {
-            there.arrived(bytes);
-          }
-        });
+    transmit(() -> {
+      SimServerCall<?, ?> there = exchange.server;
+      if (there != null) {
+        there.arrived(bytes);
+      }
+    });
   }
 
   @Override
@@ -169,13 +168,12 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     }
     halfClosed = true;
     if (!ending) {
-      transmit(
-          () -> {
-            SimServerCall<?, ?> there = exchange.server;
-            if (there != null) {
-              there.halfClosed();
-            }
-          });
+      transmit(() -> {
+        SimServerCall<?, ?> there = exchange.server;
+        if (there != null) {
+          there.halfClosed();
+        }
+      });
     }
   }
 
@@ -206,13 +204,12 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     ClientConnection now = connection;
     if (now != null) {
       now.socket()
-          .send(
-              () -> {
-                SimServerCall<?, ?> there = exchange.server;
-                if (there != null) {
-                  there.cancel(Status.CANCELLED.withDescription("the client cancelled"));
-                }
-              });
+          .send(() -> {
+            SimServerCall<?, ?> there = exchange.server;
+            if (there != null) {
+              there.cancel(Status.CANCELLED.withDescription("the client cancelled"));
+            }
+          });
     }
     failSoon(status);
   }
@@ -298,15 +295,14 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
     if (ending) {
       return;
     }
-    in.end(
-        () -> {
-          if (decideEnd()) {
-            Deadline until = deadline;
-            boolean late =
-                status.getCode() == Status.Code.CANCELLED && until != null && until.isExpired();
-            over(late ? tooLate() : status, trailers);
-          }
-        });
+    in.end(() -> {
+      if (decideEnd()) {
+        Deadline until = deadline;
+        boolean late =
+            status.getCode() == Status.Code.CANCELLED && until != null && until.isExpired();
+        over(late ? tooLate() : status, trailers);
+      }
+    });
   }
 
   /** From the server: it took so much. */
@@ -318,13 +314,12 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
   }
 
   private void sendCredit(int bytes) {
-    transmit(
-        () -> {
-          SimServerCall<?, ?> there = exchange.server;
-          if (there != null) {
-            there.credit(bytes);
-          }
-        });
+    transmit(() -> {
+      SimServerCall<?, ?> there = exchange.server;
+      if (there != null) {
+        there.credit(bytes);
+      }
+    });
   }
 
   private void inContext(Runnable step) {

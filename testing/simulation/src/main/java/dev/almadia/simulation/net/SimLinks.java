@@ -61,7 +61,7 @@ public final class SimLinks implements PeerNetwork {
         PORT,
         socket -> {
           // Works until the socket ends; the socket keeps it.
-          InboundLink unused = new InboundLink(this, socket);
+          InboundLink _ = new InboundLink(this, socket);
         });
   }
 
@@ -89,7 +89,7 @@ public final class SimLinks implements PeerNetwork {
   public void connectTo(Collection<Integer> brokerIds) {
     for (int brokerId : brokerIds) {
       if (brokerId != host.id() && !closed) {
-        Peer unused = peer(brokerId);
+        Peer _ = peer(brokerId);
       }
     }
   }

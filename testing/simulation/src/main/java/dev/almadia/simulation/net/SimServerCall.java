@@ -80,13 +80,12 @@ final class SimServerCall<Q, R> extends ServerCall<Q, R> {
 
   void halfClosed() {
     if (!ended) {
-      in.end(
-          () -> {
-            ServerCall.Listener<Q> taker = listener;
-            if (taker != null && !ended) {
-              inContext(taker::onHalfClose);
-            }
-          });
+      in.end(() -> {
+        ServerCall.Listener<Q> taker = listener;
+        if (taker != null && !ended) {
+          inContext(taker::onHalfClose);
+        }
+      });
     }
   }
 

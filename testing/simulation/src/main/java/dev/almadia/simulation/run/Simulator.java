@@ -220,7 +220,7 @@ public final class Simulator implements SeedRunner {
 
     private void staysQuiet(List<Integer> healthy) {
       // Else leaders would move to where they are meant to be.
-      boolean unused = cluster.runUntil(REST_MILLIS_MAX, cluster::pauseBalancing);
+      boolean _ = cluster.runUntil(REST_MILLIS_MAX, cluster::pauseBalancing);
       if (isShort) {
         // The quiet period would double the cost of this short run; the other scenarios check it.
         // The clients only go on if the faults have left them too little time.
@@ -249,7 +249,7 @@ public final class Simulator implements SeedRunner {
     /** Checks that idle brokers have released all write memory. */
     private void givesBack(List<Integer> healthy) {
       // A client's last write may still be under way.
-      boolean unused =
+      boolean _ =
           cluster.runUntil(
               REST_MILLIS_MAX,
               () -> healthy.stream().allMatch(id -> cluster.broker(id).heldBytes() == 0));

@@ -41,11 +41,11 @@ final class TraceComparison {
   private static List<String> compare(SeedRunner runner, RunSpec spec, Path file)
       throws IOException {
     try (BufferedWriter out = Files.newBufferedWriter(file, StandardCharsets.UTF_8)) {
-      RunResult unused = runner.run(spec, line -> write(out, line));
+      RunResult _ = runner.run(spec, line -> write(out, line));
     }
     try (BufferedReader in = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
       TraceComparison comparison = new TraceComparison(in);
-      RunResult unused = runner.run(spec, comparison::compare);
+      RunResult _ = runner.run(spec, comparison::compare);
       return comparison.end();
     }
   }

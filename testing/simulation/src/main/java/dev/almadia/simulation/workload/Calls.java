@@ -79,7 +79,7 @@ public final class Calls {
   }
 
   public void await(String rule, BooleanSupplier holds) {
-    boolean unused = until(rule, () -> holds.getAsBoolean() ? Optional.of(true) : Optional.empty());
+    boolean _ = until(rule, () -> holds.getAsBoolean() ? Optional.of(true) : Optional.empty());
   }
 
   /** Waits until nothing is named as missing. */
@@ -125,7 +125,7 @@ public final class Calls {
     return until(
         "a topic can be created",
         () -> {
-          var unused = once(TopicServiceGrpc.getCreateTopicMethod(), create.build());
+          var _ = once(TopicServiceGrpc.getCreateTopicMethod(), create.build());
           return once(TopicServiceGrpc.getGetTopicMethod(), get).map(GetTopicResponse::getTopic);
         });
   }

@@ -75,12 +75,11 @@ class EntryRepairsTest {
     int leader = raft(1).view(group).leaderId();
     cluster
         .broker(leader == 3 ? 2 : 3)
-        .keepDownDuring(
-            () -> {
-              cluster.broker(leader == 3 ? 2 : 3).kill(false);
-              write(6);
-              damage(leader, 14, Flaw.WRONG_BYTES);
-            });
+        .keepDownDuring(() -> {
+          cluster.broker(leader == 3 ? 2 : 3).kill(false);
+          write(6);
+          damage(leader, 14, Flaw.WRONG_BYTES);
+        });
     cluster.brokers().stream().filter(one -> !one.isUp()).forEach(SimBroker::start);
 
     awaitHealed(group);

@@ -143,13 +143,11 @@ class GiveUpTest {
     GiveUpBatchesResponse plan = plan();
     cluster
         .broker(3)
-        .keepDownDuring(
-            () -> {
-              cluster.broker(3).kill(false);
-              cluster.runFor(5_000);
-              assertThatThrownBy(() -> giveUp(plan))
-                  .hasMessageContaining("Broker 3 does not answer");
-            });
+        .keepDownDuring(() -> {
+          cluster.broker(3).kill(false);
+          cluster.runFor(5_000);
+          assertThatThrownBy(() -> giveUp(plan)).hasMessageContaining("Broker 3 does not answer");
+        });
     restart(broker -> {}, 6);
     assertThatThrownBy(() -> giveUp(plan)).hasMessageContaining("review the plan again");
 
@@ -230,11 +228,8 @@ class GiveUpTest {
     assertThat(isEqual()).isTrue();
     assertThat(
             holders.stream()
-                .map(
-                    broker ->
-                        await(broker.running().raft().memory(groupId, List.of()))
-                            .orElseThrow()
-                            .state())
+                .map(broker ->
+                    await(broker.running().raft().memory(groupId, List.of())).orElseThrow().state())
                 .distinct())
         .hasSize(1);
   }

@@ -277,11 +277,9 @@ class LastCopiesTest {
     List<Long> groups = List.of(MetadataImage.METADATA_GROUP, GROUP);
     for (int id : List.of(1, 2)) {
       cluster.broker(id).kill(false);
-      groups.forEach(
-          group ->
-              disk(id)
-                  .damagePayload(
-                      group, cluster.broker(id).diskLastIndex(group), Flaw.PASSING_ERROR));
+      groups.forEach(group ->
+          disk(id)
+              .damagePayload(group, cluster.broker(id).diskLastIndex(group), Flaw.PASSING_ERROR));
     }
     cluster.brokers().forEach(SimBroker::start);
     cluster.runFor(5_000);
@@ -293,11 +291,10 @@ class LastCopiesTest {
     // They stop for their rebuild.
     await(() -> !cluster.broker(1).isUp() || raft(1).view(MetadataImage.METADATA_GROUP) != null);
     assertThat(cluster.broker(1).isUp()).isFalse();
-    await(
-        () -> {
-          cluster.brokers().forEach(SimBroker::start);
-          return isRebuilt(1) && isRebuilt(2);
-        });
+    await(() -> {
+      cluster.brokers().forEach(SimBroker::start);
+      return isRebuilt(1) && isRebuilt(2);
+    });
   }
 
   /** The invariants allow neither a second history nor faults on a majority, so they end. */
@@ -380,11 +377,10 @@ class LastCopiesTest {
 
   /** A broker ends before it rebuilds its replica of the metadata. */
   private void awaitWithRestarts(BooleanSupplier holds) {
-    await(
-        () -> {
-          cluster.brokers().stream().filter(broker -> !broker.isUp()).forEach(SimBroker::start);
-          return holds.getAsBoolean() && cluster.image().metadataGroup().isSettled();
-        });
+    await(() -> {
+      cluster.brokers().stream().filter(broker -> !broker.isUp()).forEach(SimBroker::start);
+      return holds.getAsBoolean() && cluster.image().metadataGroup().isSettled();
+    });
   }
 
   private void await(BooleanSupplier holds) {

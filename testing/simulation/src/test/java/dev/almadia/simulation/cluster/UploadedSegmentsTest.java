@@ -218,11 +218,10 @@ class UploadedSegmentsTest {
     var move = MoveReplicasRequest.newBuilder();
     move.addMovesBuilder().setTopic(TOPIC).addBrokerIds(brokerId);
     await(ClusterServiceGrpc.newFutureStub(channel).moveReplicas(move.build()));
-    runUntil(
-        () -> {
-          var placed = cluster.image().partitionOf(groupId).partition();
-          return placed.isSettled() && placed.touches(brokerId);
-        });
+    runUntil(() -> {
+      var placed = cluster.image().partitionOf(groupId).partition();
+      return placed.isSettled() && placed.touches(brokerId);
+    });
   }
 
   /** Writes one record a second, all with the same key. */

@@ -339,14 +339,12 @@ class DamagedReadsTest {
     compact();
     cluster
         .deployed()
-        .forEach(
-            broker ->
-                damageSegment(broker, broker, broker == 2 ? Flaw.WRONG_BYTES : Flaw.BAD_SECTOR));
+        .forEach(broker ->
+            damageSegment(broker, broker, broker == 2 ? Flaw.WRONG_BYTES : Flaw.BAD_SECTOR));
     assertThat(readAll()).isEqualTo("0 1 2 3 4");
-    await(
-        () ->
-            cluster.brokers().stream()
-                .allMatch(broker -> broker.disk().segments().hasIntact(groupId, segment())));
+    await(() ->
+        cluster.brokers().stream()
+            .allMatch(broker -> broker.disk().segments().hasIntact(groupId, segment())));
   }
 
   @Test
@@ -365,10 +363,9 @@ class DamagedReadsTest {
     assertThat(giveUp()).isEqualTo(2);
     assertThat(cluster.brokers()).allMatch(broker -> broker.disk().segments().isSetAside(damaged));
     assertAllAreToldThatOneAndTwoAreLost();
-    await(
-        () ->
-            cluster.brokers().stream()
-                .allMatch(broker -> broker.disk().segments().names().size() == 1));
+    await(() ->
+        cluster.brokers().stream()
+            .allMatch(broker -> broker.disk().segments().names().size() == 1));
   }
 
   @Test

@@ -536,13 +536,12 @@ class FoundBugsTest {
             () -> {
               cluster
                   .brokers()
-                  .forEach(
-                      one -> {
-                        RunningBroker running = one.running();
-                        if (running != null && !leadsMetadata(broker)) {
-                          running.node().transferLeadership(MetadataImage.METADATA_GROUP, broker);
-                        }
-                      });
+                  .forEach(one -> {
+                    RunningBroker running = one.running();
+                    if (running != null && !leadsMetadata(broker)) {
+                      running.node().transferLeadership(MetadataImage.METADATA_GROUP, broker);
+                    }
+                  });
               return leadsMetadata(broker);
             });
     assertThat(leads).isTrue();

@@ -89,12 +89,10 @@ class SwappedDisksTest {
     real.putBack(copy);
     startOn(3, real);
 
-    await(
-        () -> {
-          assertThat(cluster.image().brokers().get(3).incarnation())
-              .isNotEqualTo(copy.incarnation());
-          return isRegistered(3, real);
-        });
+    await(() -> {
+      assertThat(cluster.image().brokers().get(3).incarnation()).isNotEqualTo(copy.incarnation());
+      return isRegistered(3, real);
+    });
     rests();
   }
 

@@ -34,12 +34,11 @@ final class Hunt implements AutoCloseable {
 
   private final Set<Run> soundRuns = ConcurrentHashMap.newKeySet();
   private final ExecutorService pool =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "hunt");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "hunt");
+        thread.setDaemon(true);
+        return thread;
+      });
   private final LoadedSimulator sound;
   private final int threads;
 

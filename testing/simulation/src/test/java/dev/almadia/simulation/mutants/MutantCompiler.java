@@ -49,7 +49,7 @@ final class MutantCompiler {
     DiagnosticCollector<JavaFileObject> problems = new DiagnosticCollector<>();
     Outputs outputs = new Outputs(files);
     List<String> options =
-        List.of("--release", "17", "-proc:none", "-cp", System.getProperty("java.class.path", ""));
+        List.of("--release", "25", "-proc:none", "-cp", System.getProperty("java.class.path", ""));
     boolean compiled = compiler.getTask(null, outputs, problems, options, null, units).call();
     if (!compiled) {
       throw new IllegalStateException(mutants + " does not compile: " + errorsOf(problems));

@@ -50,12 +50,11 @@ final class Jdks {
     List<Path> homes = new ArrayList<>();
     Optional.ofNullable(System.getProperty(PROPERTY)).map(Path::of).ifPresent(homes::add);
     new TreeMap<>(System.getenv())
-        .forEach(
-            (name, value) -> {
-              if (name.startsWith("JAVA_HOME") && !value.isEmpty()) {
-                homes.add(Path.of(value));
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.startsWith("JAVA_HOME") && !value.isEmpty()) {
+            homes.add(Path.of(value));
+          }
+        });
     for (Path place : places()) {
       homes.addAll(children(place));
     }

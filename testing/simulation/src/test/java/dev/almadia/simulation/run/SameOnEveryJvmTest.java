@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 @Tag("long-run")
 class SameOnEveryJvmTest {
-  private static final int JAVA_MIN = 17;
+  private static final int JAVA_MIN = 25;
   private static final String SEEDS = System.getProperty("almadia.jvm.seeds", "1..4");
 
   @TempDir Path folder;

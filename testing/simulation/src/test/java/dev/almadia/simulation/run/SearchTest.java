@@ -151,13 +151,12 @@ class SearchTest {
   void saysWhichOfTwoTracesEndsFirst() {
     AtomicLong calls = new AtomicLong();
     SeedRunner longer =
-        new Changed(
-            (spec, result, reader) -> {
-              if (reader != null && calls.incrementAndGet() == 2) {
-                reader.accept("one more");
-              }
-              return result;
-            });
+        new Changed((spec, result, reader) -> {
+          if (reader != null && calls.incrementAndGet() == 2) {
+            reader.accept("one more");
+          }
+          return result;
+        });
     int lines = ToyRunner.planned(1);
     assertThat(TraceComparison.of(longer, RunSpec.of(1)))
         .containsExactly(
@@ -177,13 +176,12 @@ class SearchTest {
   @Test
   void aSeedThatBringsTheSimulatorDownIsNamedWithItsStack() throws Exception {
     SeedRunner broken =
-        new Changed(
-            (spec, result, reader) -> {
-              if (spec.seed() == 3) {
-                throw new StackOverflowError("too deep");
-              }
-              return result;
-            });
+        new Changed((spec, result, reader) -> {
+          if (spec.seed() == 3) {
+            throw new StackOverflowError("too deep");
+          }
+          return result;
+        });
     SearchResult result = search(broken, seeds(1, 6));
     assertThat(failed(result)).containsExactly(3L);
     assertThat(result.failures().get(0).kind()).isEqualTo(Failure.Kind.DEFECT);
@@ -196,18 +194,17 @@ class SearchTest {
     CountDownLatch forEver = new CountDownLatch(1);
     AtomicReference<Thread> stuckThread = new AtomicReference<>();
     SeedRunner stuck =
-        new Changed(
-            (spec, result, reader) -> {
-              if (spec.seed() == 5) {
-                stuckThread.set(Thread.currentThread());
-                try {
-                  forEver.await();
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                }
-              }
-              return result;
-            });
+        new Changed((spec, result, reader) -> {
+          if (spec.seed() == 5) {
+            stuckThread.set(Thread.currentThread());
+            try {
+              forEver.await();
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+          }
+          return result;
+        });
     LongSupplier clock =
         () ->
             stuckThread.get() != null && stuckThread.get().getState() == Thread.State.WAITING
@@ -225,9 +222,8 @@ class SearchTest {
     SearchResult few = search(new ToyRunner(), seeds(48, 52));
     assertThat(few.totals().vacuous()).isZero();
     SeedRunner idle =
-        new Changed(
-            (spec, result, reader) ->
-                spec.seed() % 2 == 0 ? withOperations(result, 4, 10) : result);
+        new Changed((spec, result, reader) ->
+            spec.seed() % 2 == 0 ? withOperations(result, 4, 10) : result);
     SearchResult half = search(idle, seeds(41, 46));
     assertThat(half.totals().vacuousSeeds()).containsExactly(42L, 44L, 46L);
     assertThat(Vacuity.of(half))

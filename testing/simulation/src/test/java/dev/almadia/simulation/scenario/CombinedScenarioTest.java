@@ -26,10 +26,9 @@ class CombinedScenarioTest {
       RunResult result = new Simulator().run(RunSpec.of(seed).withScenario("combined"), null);
       assertThat(result.violation()).isNull();
       for (String count : result.operations().keySet()) {
-        missing.removeIf(
-            trait ->
-                count.startsWith(OperationCounts.PAIR + " " + trait + " + ")
-                    || count.endsWith(" + " + trait));
+        missing.removeIf(trait ->
+            count.startsWith(OperationCounts.PAIR + " " + trait + " + ")
+                || count.endsWith(" + " + trait));
       }
     }
 

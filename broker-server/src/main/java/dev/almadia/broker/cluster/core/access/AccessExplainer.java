@@ -214,10 +214,9 @@ record AccessExplainer(AccessImage access, Caller caller, Action action, String 
         ? Stream.concat(
             own,
             access.acls().stream()
-                .filter(
-                    acl ->
-                        Acls.isSubject(acl.getPrincipal())
-                            && ownerOf(acl.getPrincipal()).equals(caller.principal())))
+                .filter(acl ->
+                    Acls.isSubject(acl.getPrincipal())
+                        && ownerOf(acl.getPrincipal()).equals(caller.principal())))
         : own;
   }
 

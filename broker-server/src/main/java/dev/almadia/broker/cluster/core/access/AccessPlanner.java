@@ -75,10 +75,9 @@ public final class AccessPlanner {
     }
     int growth = 1 - change.getRemoveKeyIdsCount();
     return TopicNames.checkId("name", request.getName())
-        .then(
-            ok ->
-                AccessRules.checkLimit(
-                    "API keys with one name", named.size() + growth, KEYS_OF_NAME_MAX))
+        .then(ok ->
+            AccessRules.checkLimit(
+                "API keys with one name", named.size() + growth, KEYS_OF_NAME_MAX))
         .then(ok -> AccessRules.checkLimit("API keys", all.size() + growth, AccessRules.ITEMS_MAX))
         .map(ok -> change.build());
   }
@@ -130,12 +129,10 @@ public final class AccessPlanner {
 
   public static Decision<ChangeAccess> deleteQuota(AccessImage access, String name) {
     return parseQuotaHolder("principal", name)
-        .then(
-            principal ->
-                access.ownQuotaOf(principal) == null
-                    ? UNCHANGED
-                    : Decision.accept(
-                        ChangeAccess.newBuilder().addRemoveQuotas(principal).build()));
+        .then(principal ->
+            access.ownQuotaOf(principal) == null
+                ? UNCHANGED
+                : Decision.accept(ChangeAccess.newBuilder().addRemoveQuotas(principal).build()));
   }
 
   private static Decision<String> parseQuotaHolder(String field, String name) {
@@ -217,9 +214,8 @@ public final class AccessPlanner {
           case SECURITY_MODE_OFF, SECURITY_MODE_OBSERVE -> Decision.ok();
           case SECURITY_MODE_ENFORCED ->
               checkCertificates(image)
-                  .then(
-                      ok ->
-                          request.getDespiteReport() ? Decision.ok() : checkReport(image, report));
+                  .then(ok ->
+                      request.getDespiteReport() ? Decision.ok() : checkReport(image, report));
           case SECURITY_MODE_UNSPECIFIED, UNRECOGNIZED ->
               Decision.refuse(
                   Errors.invalid(

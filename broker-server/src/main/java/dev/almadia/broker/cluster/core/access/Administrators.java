@@ -53,11 +53,10 @@ public record Administrators(Set<String> configured) {
   /** As above, but an ACL that allows this RPC is enough. */
   public Decision<Ok> checkCaller(MetadataImage image, Caller caller, String method) {
     return Features.check(Feature.SECURITY, image)
-        .then(
-            ok ->
-                allows(image.access(), caller, Actions.of(ADMINISTER, method))
-                    ? Decision.ok()
-                    : Decision.refuse(refusal(image, caller)));
+        .then(ok ->
+            allows(image.access(), caller, Actions.of(ADMINISTER, method))
+                ? Decision.ok()
+                : Decision.refuse(refusal(image, caller)));
   }
 
   /** Refuses a change that could leave the cluster without an administrator. */
@@ -74,10 +73,8 @@ public record Administrators(Set<String> configured) {
     if (Stream.concat(
             change.getPutPasswordsList().stream(), change.getRemovePasswordsList().stream())
         .map(password -> Principals.ofKey(password.getName()))
-        .anyMatch(
-            user ->
-                configured.contains(user)
-                    || access.bindingThatAllows(user, ADMINISTER, "") != null)) {
+        .anyMatch(user ->
+            configured.contains(user) || access.bindingThatAllows(user, ADMINISTER, "") != null)) {
       return AccessRules.refuse(
           "lockout", "Only an administrator can change the password of an administrator");
     }
@@ -113,11 +110,10 @@ public record Administrators(Set<String> configured) {
             .filter(binding -> Roles.includes(binding.getRole(), ADMINISTER))
             .map(Binding::getPrincipal)
             .filter(admin -> !denied.contains(admin))
-            .anyMatch(
-                admin ->
-                    admin.startsWith("key:")
-                        ? withSecret.contains(admin)
-                        : !(isOfJwt(admin) ? deniesJwt : deniesSubject));
+            .anyMatch(admin ->
+                admin.startsWith("key:")
+                    ? withSecret.contains(admin)
+                    : !(isOfJwt(admin) ? deniesJwt : deniesSubject));
   }
 
   private static boolean isOfJwt(String principal) {

@@ -141,12 +141,11 @@ public final class BindingPlanner {
       return badRole(binding);
     }
     return AccessRules.checkKnownFields("binding", binding)
-        .then(
-            ok ->
-                AccessRules.checkLimit(
-                    "patterns in a binding",
-                    ResourceKind.patternCount(binding),
-                    PATTERNS_OF_BINDING_MAX))
+        .then(ok ->
+            AccessRules.checkLimit(
+                "patterns in a binding",
+                ResourceKind.patternCount(binding),
+                PATTERNS_OF_BINDING_MAX))
         .then(ok -> checkPatterns(binding))
         .then(ok -> checkSubjectPatterns(binding))
         .then(ok -> Principals.parse("binding.principal", binding.getPrincipal()))

@@ -89,12 +89,11 @@ public final class KafkaAccessPlanner {
         .filter(next -> endsOne || access.password(name, next.getMechanism()) == null)
         .forEach(change::addPutPasswords);
     return Features.check(Feature.PASSWORDS, image)
-        .then(
-            ok ->
-                AccessRules.checkLimit(
-                    "passwords",
-                    access.apply(0, change.build()).passwordCount() / Passwords.MECHANISMS.size(),
-                    AccessRules.ITEMS_MAX))
+        .then(ok ->
+            AccessRules.checkLimit(
+                "passwords",
+                access.apply(0, change.build()).passwordCount() / Passwords.MECHANISMS.size(),
+                AccessRules.ITEMS_MAX))
         .map(ok -> change.build());
   }
 
@@ -128,12 +127,11 @@ public final class KafkaAccessPlanner {
   public static Decision<ChangeAccess> changeAcls(MetadataImage image, ChangeAclsRequest request) {
     Decision<Ok> verdict =
         Features.check(Feature.ACLS, image)
-            .then(
-                ok ->
-                    AccessRules.checkLimit(
-                        "ACLs in a request",
-                        request.getAddedCount() + request.getRemovedCount(),
-                        ACLS_OF_REQUEST_MAX));
+            .then(ok ->
+                AccessRules.checkLimit(
+                    "ACLs in a request",
+                    request.getAddedCount() + request.getRemovedCount(),
+                    ACLS_OF_REQUEST_MAX));
     for (Acl acl : request.getAddedList()) {
       verdict = verdict.then(ok -> checkAcl(image, acl));
     }
@@ -144,11 +142,8 @@ public final class KafkaAccessPlanner {
   public static Decision<Ok> checkAcl(MetadataImage image, Acl acl) {
     return AccessRules.checkKnownFields("acl", acl)
         .then(ok -> Acls.check(acl))
-        .then(
-            ok ->
-                Acls.oldFormOf(acl) == null
-                    ? Features.check(Feature.FULL_ACLS, image)
-                    : Decision.ok());
+        .then(ok ->
+            Acls.oldFormOf(acl) == null ? Features.check(Feature.FULL_ACLS, image) : Decision.ok());
   }
 
   /** The host * and no host name the same ACL. The form that was stored first stays. */
@@ -185,12 +180,11 @@ public final class KafkaAccessPlanner {
             "ACLs of one principal",
             held.values().stream().mapToInt(Map::size).max().orElse(0),
             ACLS_OF_PRINCIPAL_MAX)
-        .then(
-            ok ->
-                AccessRules.checkLimit(
-                    "patterns",
-                    access.patternCount() + change.getPutAclsCount() - change.getRemoveAclsCount(),
-                    BindingPlanner.PATTERNS_MAX))
+        .then(ok ->
+            AccessRules.checkLimit(
+                "patterns",
+                access.patternCount() + change.getPutAclsCount() - change.getRemoveAclsCount(),
+                BindingPlanner.PATTERNS_MAX))
         .map(ok -> change.build());
   }
 }

@@ -134,14 +134,13 @@ public final class AdvisoryRules {
     readings.values().forEach(one -> clients.putAll(one.status().getLoad().getMissingTopicsMap()));
     clients.keySet().removeIf(topic -> image.topic(topic) != null);
     FindingList found = new FindingList();
-    clients.forEach(
-        (topic, clientId) ->
-            found.add(
-                Severity.SEVERITY_UNSPECIFIED,
-                "TOPIC_MISSING",
-                "topics/" + topic,
-                missingTopicMessage(topic, clientId),
-                missingTopicHint(topic)));
+    clients.forEach((topic, clientId) ->
+        found.add(
+            Severity.SEVERITY_UNSPECIFIED,
+            "TOPIC_MISSING",
+            "topics/" + topic,
+            missingTopicMessage(topic, clientId),
+            missingTopicHint(topic)));
     return found.toList();
   }
 
@@ -180,41 +179,37 @@ public final class AdvisoryRules {
   private static void checkSharedSettings(
       FindingList found, NavigableMap<Integer, BrokerReading> readings) {
     Map<String, Map<String, List<Integer>>> brokersByValue = new TreeMap<>();
-    readings.forEach(
-        (id, reading) ->
-            reading
-                .status()
-                .getSharedSettingsMap()
-                .forEach(
-                    (name, value) ->
-                        brokersByValue
-                            .computeIfAbsent(name, absent -> new TreeMap<>())
-                            .computeIfAbsent(value, absent -> new ArrayList<>())
-                            .add(id)));
-    brokersByValue.forEach(
-        (name, brokers) -> {
-          if (brokers.size() > 1) {
-            StringJoiner values = new StringJoiner(", ");
-            brokers.forEach((value, ids) -> values.add(value + " on " + ids));
-            found.add(
-                "SETTINGS_DIFFER",
-                "brokers",
-                name + " differs between brokers: " + values,
-                "set the same value on all brokers, and restart those that change");
-          }
-        });
+    readings.forEach((id, reading) ->
+        reading
+            .status()
+            .getSharedSettingsMap()
+            .forEach((name, value) ->
+                brokersByValue
+                    .computeIfAbsent(name, absent -> new TreeMap<>())
+                    .computeIfAbsent(value, absent -> new ArrayList<>())
+                    .add(id)));
+    brokersByValue.forEach((name, brokers) -> {
+      if (brokers.size() > 1) {
+        StringJoiner values = new StringJoiner(", ");
+        brokers.forEach((value, ids) -> values.add(value + " on " + ids));
+        found.add(
+            "SETTINGS_DIFFER",
+            "brokers",
+            name + " differs between brokers: " + values,
+            "set the same value on all brokers, and restart those that change");
+      }
+    });
   }
 
   /** One finding names them all, because people are shown only the first finding of a code. */
   private static void checkPlaintextListeners(
       FindingList found, NavigableMap<Integer, BrokerReading> readings) {
     Map<String, List<Integer>> brokersByListener = new TreeMap<>();
-    readings.forEach(
-        (id, reading) -> {
-          for (String listener : reading.status().getPlaintextListenersList()) {
-            brokersByListener.computeIfAbsent(listener, absent -> new ArrayList<>()).add(id);
-          }
-        });
+    readings.forEach((id, reading) -> {
+      for (String listener : reading.status().getPlaintextListenersList()) {
+        brokersByListener.computeIfAbsent(listener, absent -> new ArrayList<>()).add(id);
+      }
+    });
     if (!brokersByListener.isEmpty()) {
       StringJoiner listeners = new StringJoiner(", ");
       brokersByListener.forEach((listener, ids) -> listeners.add(listener + " on " + ids));

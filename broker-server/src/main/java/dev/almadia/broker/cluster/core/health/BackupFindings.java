@@ -153,18 +153,17 @@ public final class BackupFindings {
             findings.stream(),
             foreignObjects.entrySet().stream()
                 .limit(NAMED_MAX)
-                .map(
-                    topic ->
-                        finding(
-                            "OTHER_HISTORY",
-                            Severity.SEVERITY_WARNING,
-                            "topics/" + topic.getKey(),
-                            "the folders of topic '"
-                                + topic.getKey()
-                                + "' in the object store have segments or manifests from a diverged timeline ("
-                                + topic.getValue()
-                                + "), which may be the only copy of some records",
-                            OTHER_HISTORY_HINT)))
+                .map(topic ->
+                    finding(
+                        "OTHER_HISTORY",
+                        Severity.SEVERITY_WARNING,
+                        "topics/" + topic.getKey(),
+                        "the folders of topic '"
+                            + topic.getKey()
+                            + "' in the object store have segments or manifests from a diverged timeline ("
+                            + topic.getValue()
+                            + "), which may be the only copy of some records",
+                        OTHER_HISTORY_HINT)))
         .toList();
   }
 
@@ -173,30 +172,28 @@ public final class BackupFindings {
     return Stream.concat(
             copyBytes.entrySet().stream()
                 .limit(NAMED_MAX)
-                .map(
-                    topic ->
-                        finding(
-                            "RESTORE_COPYING",
-                            Severity.SEVERITY_UNSPECIFIED,
-                            "topics/" + topic.getKey(),
-                            "topic '"
-                                + topic.getKey()
-                                + "' has yet to copy "
-                                + topic.getValue()
-                                + " bytes from the source of its restore",
-                            "keep the source's folder in the object store until this finding clears")),
+                .map(topic ->
+                    finding(
+                        "RESTORE_COPYING",
+                        Severity.SEVERITY_UNSPECIFIED,
+                        "topics/" + topic.getKey(),
+                        "topic '"
+                            + topic.getKey()
+                            + "' has yet to copy "
+                            + topic.getValue()
+                            + " bytes from the source of its restore",
+                        "keep the source's folder in the object store until this finding clears")),
             waitingSweeps.stream()
                 .limit(NAMED_MAX)
-                .map(
-                    topic ->
-                        finding(
-                            "RESTORE_COPYING",
-                            Severity.SEVERITY_UNSPECIFIED,
-                            "topics/" + topic,
-                            "unneeded objects of topic '"
-                                + topic
-                                + "' stay in the object store, because a topic that was restored from it may read them",
-                            "they go when that topic has copied them; it may be in another cluster")))
+                .map(topic ->
+                    finding(
+                        "RESTORE_COPYING",
+                        Severity.SEVERITY_UNSPECIFIED,
+                        "topics/" + topic,
+                        "unneeded objects of topic '"
+                            + topic
+                            + "' stay in the object store, because a topic that was restored from it may read them",
+                        "they go when that topic has copied them; it may be in another cluster")))
         .toList();
   }
 

@@ -17,9 +17,8 @@ public final class ConfigRules {
             image.topics().values().stream().map(UnmetConfigs::of),
             image.queueGroups().values().stream().map(UnmetConfigs::of))
         .flatMap(List::stream)
-        .forEach(
-            unmet ->
-                found.add("CONFIG_NOT_OBEYED", unmet.resource(), unmet.message(), unmet.hint()));
+        .forEach(unmet ->
+            found.add("CONFIG_NOT_OBEYED", unmet.resource(), unmet.message(), unmet.hint()));
     return found.toList();
   }
 }

@@ -36,17 +36,16 @@ final class FindingList {
   List<Finding> toList() {
     List<Finding> all = new ArrayList<>(named);
     new TreeMap<>(counts)
-        .forEach(
-            (code, count) -> {
-              if (count > NAMED_MAX) {
-                all.add(
-                    warning(
-                        code,
-                        "cluster",
-                        (count - NAMED_MAX) + " more like this",
-                        "almadia explain " + code));
-              }
-            });
+        .forEach((code, count) -> {
+          if (count > NAMED_MAX) {
+            all.add(
+                warning(
+                    code,
+                    "cluster",
+                    (count - NAMED_MAX) + " more like this",
+                    "almadia explain " + code));
+          }
+        });
     return all;
   }
 

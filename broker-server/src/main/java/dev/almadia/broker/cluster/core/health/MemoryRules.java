@@ -33,25 +33,23 @@ public final class MemoryRules {
   public static List<Finding> apply(Map<Integer, BrokerReading> readings) {
     Map<String, OnBroker> fullest = new LinkedHashMap<>();
     Set<String> refused = new HashSet<>();
-    readings.forEach(
-        (brokerId, reading) -> {
-          for (BoundUse use : reading.status().getBoundsList()) {
-            if (use.getHasRefused()) {
-              refused.add(use.getContent());
-            }
-            fullest.merge(
-                use.getContent(),
-                new OnBroker(brokerId, use),
-                BinaryOperator.maxBy(Comparator.comparingLong(OnBroker::percent)));
-          }
-        });
+    readings.forEach((brokerId, reading) -> {
+      for (BoundUse use : reading.status().getBoundsList()) {
+        if (use.getHasRefused()) {
+          refused.add(use.getContent());
+        }
+        fullest.merge(
+            use.getContent(),
+            new OnBroker(brokerId, use),
+            BinaryOperator.maxBy(Comparator.comparingLong(OnBroker::percent)));
+      }
+    });
     FindingList found = new FindingList();
-    fullest.forEach(
-        (content, one) -> {
-          if (one.percent() >= WARNING_PERCENT || refused.contains(content)) {
-            warn(found, one, refused.contains(content));
-          }
-        });
+    fullest.forEach((content, one) -> {
+      if (one.percent() >= WARNING_PERCENT || refused.contains(content)) {
+        warn(found, one, refused.contains(content));
+      }
+    });
     return found.toList();
   }
 
@@ -65,15 +63,14 @@ public final class MemoryRules {
     String holder =
         use.getLargestList().stream()
             .findFirst()
-            .map(
-                share ->
-                    share.getPrincipal().isEmpty()
-                        ? "; " + one.percentOf(share.getHeld()) + " % belong to no principal"
-                        : "; "
-                            + SafeText.of(share.getPrincipal())
-                            + " holds "
-                            + one.percentOf(share.getHeld())
-                            + " %")
+            .map(share ->
+                share.getPrincipal().isEmpty()
+                    ? "; " + one.percentOf(share.getHeld()) + " % belong to no principal"
+                    : "; "
+                        + SafeText.of(share.getPrincipal())
+                        + " holds "
+                        + one.percentOf(share.getHeld())
+                        + " %")
             .orElse("");
     String raisedBy = use.getRaisedBy().isEmpty() ? use.getSetting() : use.getRaisedBy();
     // The holder may be a topic. With this resource, a viewer with patterns sees only the code.

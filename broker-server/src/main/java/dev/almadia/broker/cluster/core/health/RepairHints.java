@@ -78,11 +78,10 @@ public final class RepairHints {
             .filter(one -> one.getValue().getHint().endsWith(recover(one.getKey())))
             .map(Map.Entry::getKey)
             .toList();
-    all.replaceAll(
-        (broker, one) ->
-            one.toBuilder()
-                .setHint(one.getHint().replace(recover(broker), Obstacles.recover(damaged)))
-                .build());
+    all.replaceAll((broker, one) ->
+        one.toBuilder()
+            .setHint(one.getHint().replace(recover(broker), Obstacles.recover(damaged)))
+            .build());
     return all;
   }
 

@@ -65,14 +65,13 @@ public final class WarningRules {
     endArea("operations", checkOperations());
     facts
         .transactions()
-        .ifPresent(
-            unfinished ->
-                endArea(
-                    "transactions",
-                    unfinished
-                        .listed()
-                        .map(new TransactionRules(facts, unfinished.nowMs(), found)::check)
-                        .orElse("")));
+        .ifPresent(unfinished ->
+            endArea(
+                "transactions",
+                unfinished
+                    .listed()
+                    .map(new TransactionRules(facts, unfinished.nowMs(), found)::check)
+                    .orElse("")));
     return response.build();
   }
 
@@ -108,25 +107,24 @@ public final class WarningRules {
   private String checkLinks() {
     facts
         .readings()
-        .forEach(
-            (from, reading) -> {
-              for (Broker to : brokers) {
-                int id = to.getBrokerId();
-                if (facts.readings().containsKey(id)
-                    && reading.status().getLoad().getUnreachableBrokerIdsList().contains(id)) {
-                  found.add(
-                      "BROKER_LINK_DOWN",
-                      name(from),
-                      String.format(
-                          Locale.ROOT,
-                          "broker %d cannot reach broker %d at %s, although it is running",
-                          from,
-                          id,
-                          to.getInternalEndpoint()),
-                      "check the network between their internal addresses");
-                }
-              }
-            });
+        .forEach((from, reading) -> {
+          for (Broker to : brokers) {
+            int id = to.getBrokerId();
+            if (facts.readings().containsKey(id)
+                && reading.status().getLoad().getUnreachableBrokerIdsList().contains(id)) {
+              found.add(
+                  "BROKER_LINK_DOWN",
+                  name(from),
+                  String.format(
+                      Locale.ROOT,
+                      "broker %d cannot reach broker %d at %s, although it is running",
+                      from,
+                      id,
+                      to.getInternalEndpoint()),
+                  "check the network between their internal addresses");
+            }
+          }
+        });
     return "all responding brokers reach each other";
   }
 
@@ -134,7 +132,7 @@ public final class WarningRules {
     Map<String, Set<Integer>> byVersion = new TreeMap<>();
     for (Broker broker : brokers) {
       byVersion
-          .computeIfAbsent(broker.getVersion(), unused -> new TreeSet<>())
+          .computeIfAbsent(broker.getVersion(), _ -> new TreeSet<>())
           .add(broker.getBrokerId());
     }
     List<String> parts = new ArrayList<>();
@@ -156,22 +154,21 @@ public final class WarningRules {
     long medianMs = BrokerReading.median(facts.readings().values()).clockAheadMs();
     facts
         .readings()
-        .forEach(
-            (id, reading) -> {
-              long offMs = reading.clockAheadMs() - medianMs;
-              if (Math.abs(offMs) - reading.clockErrorMs() > CLOCK_MS_MAX) {
-                found.add(
-                    "CLOCK_DIFFERS",
-                    name(id),
-                    String.format(
-                        Locale.ROOT,
-                        "the clock of broker %d is %,d ms %s the others",
-                        id,
-                        Math.abs(offMs),
-                        offMs > 0 ? "ahead of" : "behind"),
-                    "check that NTP runs there");
-              }
-            });
+        .forEach((id, reading) -> {
+          long offMs = reading.clockAheadMs() - medianMs;
+          if (Math.abs(offMs) - reading.clockErrorMs() > CLOCK_MS_MAX) {
+            found.add(
+                "CLOCK_DIFFERS",
+                name(id),
+                String.format(
+                    Locale.ROOT,
+                    "the clock of broker %d is %,d ms %s the others",
+                    id,
+                    Math.abs(offMs),
+                    offMs > 0 ? "ahead of" : "behind"),
+                "check that NTP runs there");
+          }
+        });
     LongSummaryStatistics clocks =
         facts.readings().values().stream()
             .mapToLong(BrokerReading::clockAheadMs)

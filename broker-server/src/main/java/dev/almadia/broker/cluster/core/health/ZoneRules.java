@@ -57,17 +57,16 @@ public final class ZoneRules {
         moves.stream().filter(move -> Zones.isWorse(image, move.before(), move.after())).toList();
     return worse.stream()
         .findFirst()
-        .map(
-            first ->
-                "The plan weakens the spread over zones of "
-                    + Quantities.count(worse.size(), "partition")
-                    + ": "
-                    + nameOf(Objects.requireNonNull(image.partitionOf(first.raftGroupId())))
-                    + " goes from "
-                    + Zones.of(image, first.before())
-                    + " to "
-                    + Zones.of(image, first.after())
-                    + ".");
+        .map(first ->
+            "The plan weakens the spread over zones of "
+                + Quantities.count(worse.size(), "partition")
+                + ": "
+                + nameOf(Objects.requireNonNull(image.partitionOf(first.raftGroupId())))
+                + " goes from "
+                + Zones.of(image, first.before())
+                + " to "
+                + Zones.of(image, first.after())
+                + ".");
   }
 
   private static String nameOf(PartitionOfTopic placed) {

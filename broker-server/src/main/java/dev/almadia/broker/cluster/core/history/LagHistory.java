@@ -38,24 +38,22 @@ public final class LagHistory {
     boolean isFull = histories.size() >= GROUPS_MAX;
     histories
         .entrySet()
-        .removeIf(
-            one ->
-                !lags.containsKey(one.getKey())
-                    && (isFull || one.getValue().records().isExpired(nowMs)));
+        .removeIf(one ->
+            !lags.containsKey(one.getKey())
+                && (isFull || one.getValue().records().isExpired(nowMs)));
     Map<String, Deque<Long>> kept = new HashMap<>();
     Map<String, LagSummary> judged = new HashMap<>();
-    lags.forEach(
-        (group, lag) -> {
-          Deque<Long> agesMs = recentAgesMs.getOrDefault(group, new ArrayDeque<>(TREND_ROUNDS));
-          kept.put(group, agesMs);
-          boolean isRising =
-              !agesMs.isEmpty() && lag.getTimeMs() > Math.max(RISING_MS_MIN, agesMs.getFirst());
-          judged.put(group, lag.toBuilder().setRising(isRising).build());
-          // An incomplete sum would look like a group that has caught up.
-          if (lag.getUnknownPartitions() == 0) {
-            remember(nowMs, group, lag, agesMs);
-          }
-        });
+    lags.forEach((group, lag) -> {
+      Deque<Long> agesMs = recentAgesMs.getOrDefault(group, new ArrayDeque<>(TREND_ROUNDS));
+      kept.put(group, agesMs);
+      boolean isRising =
+          !agesMs.isEmpty() && lag.getTimeMs() > Math.max(RISING_MS_MIN, agesMs.getFirst());
+      judged.put(group, lag.toBuilder().setRising(isRising).build());
+      // An incomplete sum would look like a group that has caught up.
+      if (lag.getUnknownPartitions() == 0) {
+        remember(nowMs, group, lag, agesMs);
+      }
+    });
     recentAgesMs = kept;
     return Collections.unmodifiableMap(judged);
   }
@@ -66,7 +64,7 @@ public final class LagHistory {
     }
     agesMs.addLast(lag.getTimeMs());
     if (histories.size() < GROUPS_MAX || histories.containsKey(group)) {
-      Rings rings = histories.computeIfAbsent(group, unused -> new Rings());
+      Rings rings = histories.computeIfAbsent(group, _ -> new Rings());
       rings.records().set(nowMs, (double) lag.getRecords());
       rings.seconds().set(nowMs, lag.getTimeMs() / 1e3);
     }

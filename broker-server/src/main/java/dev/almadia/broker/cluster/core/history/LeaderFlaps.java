@@ -25,7 +25,7 @@ public final class LeaderFlaps {
   public void add(ClusterEvent event) {
     String resource = event.getResource();
     if (event.getType().equals("LEADER_CHANGED")) {
-      long[] timesMs = changesMs.computeIfAbsent(resource, unused -> new long[CHANGES_MAX + 1]);
+      long[] timesMs = changesMs.computeIfAbsent(resource, _ -> new long[CHANGES_MAX + 1]);
       System.arraycopy(timesMs, 0, timesMs, 1, CHANGES_MAX);
       timesMs[0] = event.getTimeMs();
     } else if (event.getType().equals("TOPIC_DELETED") || event.getType().equals("TOPIC_CREATED")) {

@@ -65,12 +65,11 @@ public final class LoadHistory {
     total.add(nowMs, sample.total());
     sample
         .topics()
-        .forEach(
-            (topicId, volume) -> {
-              if (covers(topicId)) {
-                topics.computeIfAbsent(topicId, unused -> new Volumes()).add(nowMs, volume);
-              }
-            });
+        .forEach((topicId, volume) -> {
+          if (covers(topicId)) {
+            topics.computeIfAbsent(topicId, _ -> new Volumes()).add(nowMs, volume);
+          }
+        });
   }
 
   /** Forgets topics that are deleted, or have been idle for three hours. */

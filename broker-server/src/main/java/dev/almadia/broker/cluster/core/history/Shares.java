@@ -32,20 +32,19 @@ public final class Shares {
   public static List<HistorySeries> merge(List<HistorySeries> shares) {
     Map<String, Map<Long, Double>> byName = new LinkedHashMap<>();
     for (HistorySeries share : shares) {
-      Map<Long, Double> points = byName.computeIfAbsent(share.getName(), unused -> new TreeMap<>());
+      Map<Long, Double> points = byName.computeIfAbsent(share.getName(), _ -> new TreeMap<>());
       boolean isRate = share.getName().endsWith(RATE_SUFFIX);
       for (HistoryPoint point : share.getPointsList()) {
         points.merge(point.getTimeMs(), point.getValue(), isRate ? Double::sum : Double::max);
       }
     }
     List<HistorySeries> merged = new ArrayList<>();
-    byName.forEach(
-        (name, points) -> {
-          HistorySeries.Builder series = HistorySeries.newBuilder().setName(name);
-          points.forEach(
-              (timeMs, value) -> series.addPointsBuilder().setTimeMs(timeMs).setValue(value));
-          merged.add(series.build());
-        });
+    byName.forEach((name, points) -> {
+      HistorySeries.Builder series = HistorySeries.newBuilder().setName(name);
+      points.forEach(
+          (timeMs, value) -> series.addPointsBuilder().setTimeMs(timeMs).setValue(value));
+      merged.add(series.build());
+    });
     return merged;
   }
 }

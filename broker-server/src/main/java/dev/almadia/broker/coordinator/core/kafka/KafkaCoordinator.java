@@ -360,9 +360,8 @@ public final class KafkaCoordinator {
           error == GroupCode.NONE && loaded.closedBy != GroupCode.NONE
               ? GroupCode.NOT_COORDINATOR
               : error;
-      replies.forEach(
-          reply ->
-              reply.to().accept(instead == GroupCode.NONE ? reply.response() : instead.response()));
+      replies.forEach(reply ->
+          reply.to().accept(instead == GroupCode.NONE ? reply.response() : instead.response()));
       loaded.steps -= holdsGroup ? 1 : 0;
       if (loaded.steps == 0 && loaded.equals(groups.get(name))) {
         unloadIfOver();

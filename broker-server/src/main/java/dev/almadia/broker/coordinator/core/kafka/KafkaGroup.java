@@ -492,10 +492,9 @@ public final class KafkaGroup {
           : HeapBytes.ofMember(known.recordAfter(joining)) - HeapBytes.ofMember(known.record());
     }
     return members.all().stream()
-        .mapToLong(
-            member ->
-                HeapBytes.ofAssignment(assignmentOf(member, request.getSync()))
-                    - HeapBytes.ofAssignment(member.record().getAssignment()))
+        .mapToLong(member ->
+            HeapBytes.ofAssignment(assignmentOf(member, request.getSync()))
+                - HeapBytes.ofAssignment(member.record().getAssignment()))
         .sum();
   }
 
@@ -505,10 +504,9 @@ public final class KafkaGroup {
       return addedBytes(request.getSender(), request.getJoin().getMember());
     }
     return members.all().stream()
-        .mapToLong(
-            member ->
-                assignmentOf(member, request.getSync()).getSerializedSize()
-                    - (long) member.record().getAssignment().getSerializedSize())
+        .mapToLong(member ->
+            assignmentOf(member, request.getSync()).getSerializedSize()
+                - (long) member.record().getAssignment().getSerializedSize())
         .sum();
   }
 

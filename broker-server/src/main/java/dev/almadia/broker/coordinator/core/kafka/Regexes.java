@@ -55,7 +55,7 @@ public final class Regexes {
    * others, the name does not match.
    */
   private static Predicate<String> testOf(Pattern pattern) {
-    boolean unused = pattern.matches("");
+    boolean _ = pattern.matches("");
     return name -> {
       try {
         return pattern.matches(name);

@@ -113,12 +113,8 @@ public final class AccessImage {
         .addAllPutBindings(bindings())
         .addAllPutKeys(
             keys().stream()
-                .map(
-                    key ->
-                        HashedApiKey.newBuilder()
-                            .setKey(key.toProto())
-                            .setSha256(key.sha256())
-                            .build())
+                .map(key ->
+                    HashedApiKey.newBuilder().setKey(key.toProto()).setSha256(key.sha256()).build())
                 .toList())
         .addAllPutQuotas(quotas())
         .addAllRefuseFingerprints(refusedFingerprints())
@@ -237,11 +233,10 @@ public final class AccessImage {
         Stream.concat(Stream.of(caller.principal()), caller.groups().stream())
             .flatMap(principal -> heldBy(bindings, principal).stream())
             .filter(binding -> Roles.includes(binding.role(), action.permission()))
-            .flatMap(
-                binding ->
-                    Roles.isClusterWide(binding.role())
-                        ? Stream.of("*")
-                        : action.kind().patternsOf(binding.source()).stream());
+            .flatMap(binding ->
+                Roles.isClusterWide(binding.role())
+                    ? Stream.of("*")
+                    : action.kind().patternsOf(binding.source()).stream());
     CallerAcls own = aclsFor(caller);
     return own.allowsAny(action, patterns) || own.allowsOnCluster(action);
   }
@@ -312,10 +307,9 @@ public final class AccessImage {
     return Passwords.isOfPassword(caller)
         ? Passwords.MECHANISMS.stream()
             .map(mechanism -> password(name, mechanism))
-            .anyMatch(
-                stored ->
-                    stored != null
-                        && Passwords.callerOf(stored).credentialId().equals(caller.credentialId()))
+            .anyMatch(stored ->
+                stored != null
+                    && Passwords.callerOf(stored).credentialId().equals(caller.credentialId()))
         : key(caller.credentialId()) != null;
   }
 

@@ -8,6 +8,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.v1.Acl;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -78,7 +79,7 @@ public final class Acls {
         all.add(subject);
       }
     }
-    return all;
+    return Collections.unmodifiableList(all);
   }
 
   /** An address as brokers write it. Other text stays as it is. */

@@ -59,16 +59,14 @@ public final class CallerAcls {
    */
   boolean allowsAny(Action action, Stream<String> patterns) {
     List<NameSet> denied = denied(action);
-    return patterns.anyMatch(
-            pattern ->
-                pattern.endsWith("*")
-                    ? isOpenPrefix(denied, pattern.substring(0, pattern.length() - 1))
-                    : !covers(denied, action, pattern))
+    return patterns.anyMatch(pattern ->
+        pattern.endsWith("*")
+            ? isOpenPrefix(denied, pattern.substring(0, pattern.length() - 1))
+            : !covers(denied, action, pattern))
         || allowed(action).stream()
-            .anyMatch(
-                set ->
-                    set.prefixes().stream().anyMatch(prefix -> isOpenPrefix(denied, prefix))
-                        || set.names().stream().anyMatch(name -> !covers(denied, action, name)));
+            .anyMatch(set ->
+                set.prefixes().stream().anyMatch(prefix -> isOpenPrefix(denied, prefix))
+                    || set.names().stream().anyMatch(name -> !covers(denied, action, name)));
   }
 
   private static boolean isOpenPrefix(List<NameSet> denied, String prefix) {

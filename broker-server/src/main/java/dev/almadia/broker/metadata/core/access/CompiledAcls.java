@@ -29,15 +29,14 @@ record CompiledAcls(
       Map<AddressRange, List<Acl>> ranges = new HashMap<>();
       acls.stream()
           .collect(Collectors.groupingBy(Acls::hostOf))
-          .forEach(
-              (host, same) -> {
-                AddressRange range = AddressRange.parse(host);
-                if (range == null) {
-                  hosts.put(host, same);
-                } else {
-                  ranges.computeIfAbsent(range, first -> new ArrayList<>()).addAll(same);
-                }
-              });
+          .forEach((host, same) -> {
+            AddressRange range = AddressRange.parse(host);
+            if (range == null) {
+              hosts.put(host, same);
+            } else {
+              ranges.computeIfAbsent(range, first -> new ArrayList<>()).addAll(same);
+            }
+          });
       return new ByHost(namesOf(hosts), namesOf(ranges));
     }
 
@@ -50,12 +49,11 @@ record CompiledAcls(
       }
       AddressRange address = ranges.isEmpty() ? null : AddressRange.ofHost(host);
       if (address != null) {
-        ranges.forEach(
-            (range, names) -> {
-              if (range.contains(address)) {
-                found.add(names);
-              }
-            });
+        ranges.forEach((range, names) -> {
+          if (range.contains(address)) {
+            found.add(names);
+          }
+        });
       }
     }
   }

@@ -25,9 +25,7 @@ public final class Roles {
   static {
     for (Permission permission : Permission.values()) {
       for (AccessRole role : having(permission)) {
-        PERMISSIONS
-            .computeIfAbsent(role, unused -> EnumSet.noneOf(Permission.class))
-            .add(permission);
+        PERMISSIONS.computeIfAbsent(role, _ -> EnumSet.noneOf(Permission.class)).add(permission);
       }
     }
   }

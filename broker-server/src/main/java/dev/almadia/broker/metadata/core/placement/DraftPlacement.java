@@ -41,10 +41,9 @@ final class DraftPlacement {
     this.usable = loads.marked(usable);
     image
         .partitionsByRaftGroup()
-        .forEach(
-            (raftGroup, one) ->
-                partitions.add(
-                    new Partition(raftGroup, loads.loadOf(one), one.partition().replicas())));
+        .forEach((raftGroup, one) ->
+            partitions.add(
+                new Partition(raftGroup, loads.loadOf(one), one.partition().replicas())));
   }
 
   static Collection<List<Partition>> byTopic(List<Partition> partitions) {
@@ -76,7 +75,7 @@ final class DraftPlacement {
 
   void lead(Partition partition, Integer brokerId) {
     List<Integer> changed = new ArrayList<>(partition.replicas);
-    changed.remove(brokerId);
+    changed.remove(/* element */ brokerId);
     changed.add(0, brokerId);
     put(partition, changed);
   }

@@ -168,7 +168,7 @@ public final class ReplicaPlacement {
         best = id;
       }
     }
-    fitted.remove(best);
+    fitted.remove(/* element */ best);
     fitted.add(0, best);
   }
 

@@ -65,9 +65,8 @@ public final class Zones {
     Map<String, Integer> counts = of(image, after);
     int fullest = Collections.max(counts.values());
     return image.brokers().values().stream()
-        .filter(
-            broker ->
-                counts.getOrDefault(broker.zone(), 0) + 1 < fullest && !broker.isDecommissioning())
+        .filter(broker ->
+            counts.getOrDefault(broker.zone(), 0) + 1 < fullest && !broker.isDecommissioning())
         .map(BrokerImage::brokerId)
         .filter(id -> !after.contains(id) && !leavers.contains(id))
         .toList();

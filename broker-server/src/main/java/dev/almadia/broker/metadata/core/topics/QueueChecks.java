@@ -115,23 +115,17 @@ public final class QueueChecks {
         .then(ok -> inRange("bytes of config", config.getSerializedSize(), 0, CONFIG_BYTES_MAX))
         .then(ok -> inRange("max_deliveries", config.getMaxDeliveries(), 0, Long.MAX_VALUE))
         .then(ok -> inRange("backoff_min_ms", group.getConfig().getBackoffMinMs(), 0, DELAY_MS_MAX))
-        .then(
-            ok ->
-                inRange(
-                    "backoff_max_ms",
-                    config.getBackoffMaxMs(),
-                    Math.max(0, config.getBackoffMinMs()),
-                    DELAY_MS_MAX))
+        .then(ok ->
+            inRange(
+                "backoff_max_ms",
+                config.getBackoffMaxMs(),
+                Math.max(0, config.getBackoffMinMs()),
+                DELAY_MS_MAX))
         .then(ok -> inRange("max_open", config.getMaxOpen(), 1, QueueImage.OPEN_MAX))
         .then(ok -> checkTopics(group.getGroup(), group.getQueuesCount()))
-        .then(
-            ok ->
-                QueueErrors.checkLimit(
-                    group.getGroup(),
-                    "partitions",
-                    partitions,
-                    PARTITIONS_MAX,
-                    "use several groups"));
+        .then(ok ->
+            QueueErrors.checkLimit(
+                group.getGroup(), "partitions", partitions, PARTITIONS_MAX, "use several groups"));
   }
 
   public static Decision<Ok> checkTopics(String group, int count) {

@@ -98,11 +98,10 @@ public final class TopicCommands {
   public static Decision<MetadataCommand> create(
       MetadataImage image, CreateTopicRequest request, CreateLimits limits, long nowMs) {
     return check(image, request.getTopic(), limits.partitionsMax())
-        .then(
-            ok ->
-                request.getAssignmentsCount() == 0
-                    ? place(image, request.getTopic(), limits.isReachable(), nowMs)
-                    : placeAsAssigned(image, request, limits.isReachable(), nowMs));
+        .then(ok ->
+            request.getAssignmentsCount() == 0
+                ? place(image, request.getTopic(), limits.isReachable(), nowMs)
+                : placeAsAssigned(image, request, limits.isReachable(), nowMs));
   }
 
   /** Makes a new topic count for the caller's quota. It counts for nobody while security is off. */
@@ -397,16 +396,15 @@ public final class TopicCommands {
         findWithEtag(image, request.getTopic().getTopic(), request.getEtag());
     return found
         .then(topic -> assignAdded(image, topic, request, limits))
-        .map(
-            added ->
-                MetadataCommand.newBuilder()
-                    .setTimeMs(nowMs)
-                    .setAddPartitions(
-                        AddPartitions.newBuilder()
-                            .setTopic(found.value().name())
-                            .setExpectedRevision(found.value().revision())
-                            .addAllAssignments(added))
-                    .build());
+        .map(added ->
+            MetadataCommand.newBuilder()
+                .setTimeMs(nowMs)
+                .setAddPartitions(
+                    AddPartitions.newBuilder()
+                        .setTopic(found.value().name())
+                        .setExpectedRevision(found.value().revision())
+                        .addAllAssignments(added))
+                .build());
   }
 
   private static Decision<List<Assignment>> assignAdded(
@@ -439,11 +437,10 @@ public final class TopicCommands {
     int factor = topic.replicationFactor();
     return GrowthRules.check(image, topic, added)
         .then(ok -> checkRoom(image, added, limits.partitionsMax()))
-        .then(
-            ok ->
-                chosen.isEmpty()
-                    ? assign(image, added, factor, limits.isReachable())
-                    : ManualAssignments.check(image, chosen, factor, limits.isReachable()));
+        .then(ok ->
+            chosen.isEmpty()
+                ? assign(image, added, factor, limits.isReachable())
+                : ManualAssignments.check(image, chosen, factor, limits.isReachable()));
   }
 
   /** Whether an update names a limit of retention, so that records may go. */
@@ -455,16 +452,14 @@ public final class TopicCommands {
   public static Decision<MetadataCommand> delete(
       MetadataImage image, DeleteTopicRequest request, long nowMs) {
     return findWithEtag(image, request.getTopic(), request.getEtag())
-        .map(
-            topic ->
-                MetadataCommand.newBuilder()
-                    .setTimeMs(nowMs)
-                    .setDeleteTopic(
-                        DeleteTopic.newBuilder()
-                            .setTopic(request.getTopic())
-                            .setExpectedRevision(
-                                request.getEtag().isEmpty() ? 0 : topic.revision()))
-                    .build());
+        .map(topic ->
+            MetadataCommand.newBuilder()
+                .setTimeMs(nowMs)
+                .setDeleteTopic(
+                    DeleteTopic.newBuilder()
+                        .setTopic(request.getTopic())
+                        .setExpectedRevision(request.getEtag().isEmpty() ? 0 : topic.revision()))
+                .build());
   }
 
   private static Decision<TopicImage> findWithEtag(MetadataImage image, String name, String etag) {

@@ -119,11 +119,10 @@ public final class TopicConfigs {
         .then(ok -> TopicTiering.checkLevel(config, image))
         .then(ok -> TopicSchemas.checkLevel(config, image))
         .then(ok -> LongNames.checkGroup(config.getRetentionGroup(), image))
-        .then(
-            ok ->
-                config.getMaxBatchBytes() > LEVEL_1_BATCH_BYTES_MAX
-                    ? Features.check(Feature.LARGE_BATCHES, image)
-                    : Decision.ok());
+        .then(ok ->
+            config.getMaxBatchBytes() > LEVEL_1_BATCH_BYTES_MAX
+                ? Features.check(Feature.LARGE_BATCHES, image)
+                : Decision.ok());
   }
 
   /**

@@ -64,9 +64,8 @@ public final class TopicDefaultsCommands {
         .then(ok -> TopicConfigs.checkKnownSettings(request.getDefaults().getConfig()))
         .map(ok -> merged(old, request.getDefaults(), paths))
         .then(merged -> check(merged, image, partitionsMax).map(ok -> merged))
-        .map(
-            merged ->
-                MetadataCommand.newBuilder().setTimeMs(nowMs).setSetTopicDefaults(merged).build());
+        .map(merged ->
+            MetadataCommand.newBuilder().setTimeMs(nowMs).setSetTopicDefaults(merged).build());
   }
 
   private static TopicDefaults merged(TopicDefaults old, TopicDefaults wanted, List<String> paths) {
@@ -101,10 +100,8 @@ public final class TopicDefaultsCommands {
             PARTITIONS,
             defaults.getPartitions(),
             Math.min(partitionsMax, TopicCommands.TOPIC_PARTITIONS_MAX))
-        .then(
-            ok ->
-                checkCount(
-                    REPLICATION_FACTOR, defaults.getReplicationFactor(), REPLICATION_FACTOR_MAX))
+        .then(ok ->
+            checkCount(REPLICATION_FACTOR, defaults.getReplicationFactor(), REPLICATION_FACTOR_MAX))
         .then(ok -> TopicConfigs.check(defaults.getConfig(), image))
         .then(ok -> TopicLabels.check(labels, image));
   }

@@ -86,14 +86,13 @@ public final class TopicSources {
                 .filter(name -> TopicSetting.of(name).isEmpty()),
             asked.getClusterList().stream().filter(own::contains))
         .min(String::compareTo)
-        .<Decision<Ok>>map(
-            name ->
-                Decision.refuse(
-                    Errors.invalid(
-                        "sources",
-                        name,
-                        "must be partitions, replication-factor, the key of a setting or a label"
-                            + " kafka.NAME, and in only one of the lists")))
+        .<Decision<Ok>>map(name ->
+            Decision.refuse(
+                Errors.invalid(
+                    "sources",
+                    name,
+                    "must be partitions, replication-factor, the key of a setting or a label"
+                        + " kafka.NAME, and in only one of the lists")))
         .orElse(Decision.ok());
   }
 }

@@ -38,15 +38,13 @@ final class SurvivingCopies {
     if (replicas.values().stream().anyMatch(one -> !one.getHeld() && one.getEntriesCount() > 0)) {
       this.replicas.values().removeIf(ReplicaEvidence::getHeld);
     }
-    replicas.forEach(
-        (broker, replica) ->
-            replica
-                .getEntriesList()
-                .forEach(
-                    copy ->
-                        copies
-                            .computeIfAbsent(copy.getIndex(), index -> new TreeMap<>())
-                            .put(broker, copy)));
+    replicas.forEach((broker, replica) ->
+        replica
+            .getEntriesList()
+            .forEach(copy ->
+                copies
+                    .computeIfAbsent(copy.getIndex(), index -> new TreeMap<>())
+                    .put(broker, copy)));
     copies.forEach(this::merge);
   }
 

@@ -29,7 +29,6 @@ import dev.almadia.internal.v1.SegmentChange;
 import dev.almadia.internal.v1.StateEviction;
 import dev.almadia.internal.v1.StateOwners;
 import dev.almadia.raft.core.Entry;
-import dev.almadia.raft.core.EntryKind;
 import dev.almadia.raft.core.NewerVersionException;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
@@ -222,23 +221,29 @@ public final class PartitionMachine implements StateMachine {
     segments.reached(entry);
     kafka.reached(entry);
     queues.reached(entry.index(), entry.nextOffset());
-    if (entry.kind() == EntryKind.CONTROL) {
-      applyControl(entry, controlOf(entry));
-      memoryListener.run();
-    } else if (entry.kind() == EntryKind.STAGED) {
-      staged.stage(entry);
-      memoryListener.run();
-    } else if (entry.kind() == EntryKind.DATA) {
-      StoredBatches.Marks marks = StoredBatches.marks(entry.payload());
-      growth.applied(marks, entry.payload().length);
-      if (marks.stamped()) {
-        applyStamps(entry);
+    switch (entry.kind()) {
+      case CONTROL -> {
+        applyControl(entry, controlOf(entry));
         memoryListener.run();
       }
-      loggedBytes = growth.appliedBytes();
-    } else if (entry.kind() == EntryKind.LOST) {
-      kafka.allowGaps();
-      queues.allowGaps();
+      case STAGED -> {
+        staged.stage(entry);
+        memoryListener.run();
+      }
+      case DATA -> {
+        StoredBatches.Marks marks = StoredBatches.marks(entry.payload());
+        growth.applied(marks, entry.payload().length);
+        if (marks.stamped()) {
+          applyStamps(entry);
+          memoryListener.run();
+        }
+        loggedBytes = growth.appliedBytes();
+      }
+      case LOST -> {
+        kafka.allowGaps();
+        queues.allowGaps();
+      }
+      default -> {}
     }
     appliedIndex = entry.index();
     entryListener.accept(entry);

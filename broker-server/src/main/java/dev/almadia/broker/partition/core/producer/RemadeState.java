@@ -147,13 +147,12 @@ public final class RemadeState {
         Math.max(growth.appliedTimeMs(), last.getLastAppendMs()),
         Math.max(growth.appliedBytes(), chosen.bytes()));
     list.setEndBytes(growth.appliedBytes());
-    log.accept(
-        entry -> {
-          if (entry.kind() == EntryKind.DATA && entry.nextOffset() > end) {
-            list.setEndBytes(
-                Math.min(list.getEndBytes(), StoredBatches.marks(entry.payload()).logBytes()));
-          }
-        });
+    log.accept(entry -> {
+      if (entry.kind() == EntryKind.DATA && entry.nextOffset() > end) {
+        list.setEndBytes(
+            Math.min(list.getEndBytes(), StoredBatches.marks(entry.payload()).logBytes()));
+      }
+    });
   }
 
   public byte[] checkpoint() {

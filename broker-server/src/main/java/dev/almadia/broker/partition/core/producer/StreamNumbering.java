@@ -101,11 +101,10 @@ public final class StreamNumbering {
         new ProducerClaim(owner.producerId(), owner.epoch(), firstSequence)
             .check(count)
             .then(ok -> numbering == other ? Decision.refuse(mixed()) : checkOpened(partition))
-            .then(
-                ok ->
-                    partition == null
-                        ? checkRouted(firstSequence)
-                        : checkNamed(firstSequence, partition));
+            .then(ok ->
+                partition == null
+                    ? checkRouted(firstSequence)
+                    : checkNamed(firstSequence, partition));
     if (valid.isRefused()) {
       return valid;
     }

@@ -60,14 +60,14 @@ public record JobListing(QueueLeader queue, QueueFacts facts) {
             .setState(state)
             .setDeliveryCount(row.deliveries())
             .setLastError(note.error());
-    if (state == JobState.JOB_STATE_LEASED) {
-      job.setHolder(Objects.requireNonNullElse(note.worker(), ""))
-          .setLeaseTimeMs(note.leaseTimeMs())
-          .setNextAttemptMs(facts.wallMs() + queue.rows.leaseEndMs(row) - facts.monotonicMs());
-    } else if (state == JobState.JOB_STATE_IN_TRANSACTION) {
-      job.setHolder(row.holder());
-    } else if (state == JobState.JOB_STATE_DELAYED) {
-      job.setNextAttemptMs(row.timeMs());
+    switch (state) {
+      case JOB_STATE_LEASED ->
+          job.setHolder(Objects.requireNonNullElse(note.worker(), ""))
+              .setLeaseTimeMs(note.leaseTimeMs())
+              .setNextAttemptMs(facts.wallMs() + queue.rows.leaseEndMs(row) - facts.monotonicMs());
+      case JOB_STATE_IN_TRANSACTION -> job.setHolder(row.holder());
+      case JOB_STATE_DELAYED -> job.setNextAttemptMs(row.timeMs());
+      default -> {}
     }
     return job.build();
   }

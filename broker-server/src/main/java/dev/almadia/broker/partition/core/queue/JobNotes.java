@@ -130,7 +130,7 @@ public final class JobNotes {
   private void count(Note note, int sign) {
     bytes += sign * note.bytes();
     if (note.worker != null) {
-      Holder holder = holders.computeIfAbsent(note.worker, unused -> new Holder());
+      Holder holder = holders.computeIfAbsent(note.worker, _ -> new Holder());
       holder.leases += sign;
       if (holder.leases == 0) {
         holders.remove(note.worker);

@@ -85,8 +85,7 @@ final class OpenRows {
       return null;
     }
     int key = old == null ? row.key() : old.row.key();
-    KeyLine line =
-        key == QueueRow.NO_KEY ? null : keys.computeIfAbsent(key, unused -> new KeyLine());
+    KeyLine line = key == QueueRow.NO_KEY ? null : keys.computeIfAbsent(key, _ -> new KeyLine());
     Long first = line == null || line.offsets.isEmpty() ? row.offset() : line.offsets.first();
     ready.remove(first);
     readyIsolated.remove(first);
@@ -128,7 +127,7 @@ final class OpenRows {
   }
 
   private static <T> void mark(Set<T> set, T item, boolean isIn) {
-    boolean unused = isIn ? set.add(item) : set.remove(item);
+    boolean _ = isIn ? set.add(item) : set.remove(item);
   }
 
   private void checkReady(Slot slot) {

@@ -59,7 +59,7 @@ public final class QueueState {
         Invariant.check(
             old == null || !old.isHeld(), "a step rewrites the held offset {}", row.offset());
         if (row.isHeld()) {
-          holds.computeIfAbsent(row.holder(), unused -> new ArrayList<>()).add(row.offset());
+          holds.computeIfAbsent(row.holder(), _ -> new ArrayList<>()).add(row.offset());
         }
       }
     }

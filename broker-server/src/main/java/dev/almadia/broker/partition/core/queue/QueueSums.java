@@ -18,16 +18,15 @@ public final class QueueSums {
   /** One entry for each name, by name. */
   public static List<QueueWorker> ofWorkers(Stream<QueueWorker> parts) {
     Map<String, QueueWorker> byName = new TreeMap<>();
-    parts.forEach(
-        part ->
-            byName.merge(
-                part.getName(),
-                part,
-                (a, b) ->
-                    a.toBuilder()
-                        .setLeased(a.getLeased() + b.getLeased())
-                        .setLastSeenMs(Math.max(a.getLastSeenMs(), b.getLastSeenMs()))
-                        .build()));
+    parts.forEach(part ->
+        byName.merge(
+            part.getName(),
+            part,
+            (a, b) ->
+                a.toBuilder()
+                    .setLeased(a.getLeased() + b.getLeased())
+                    .setLastSeenMs(Math.max(a.getLastSeenMs(), b.getLastSeenMs()))
+                    .build()));
     return List.copyOf(byName.values());
   }
 

@@ -198,25 +198,28 @@ public final class StepDraft {
   private SettleResult act(QueueRow row, Settlement settlement) {
     SettleAction action = settlement.getAction();
     String reason = settlement.getReason();
-    if (action == SettleAction.SETTLE_ACTION_ACCEPT) {
-      put(row.finished());
-      totals.setAccepted(totals.getAccepted() + 1);
-    } else if (action == SettleAction.SETTLE_ACTION_REJECT) {
-      noteFailure(row, "A worker rejected the record", reason);
-      kill(row);
-    } else if (action == SettleAction.SETTLE_ACTION_RENEW) {
-      // The worker paces its renewals by the length that its Receive named.
-      put(row);
-    } else if (action == SettleAction.SETTLE_ACTION_RETURN) {
-      put(uncounted(row));
-    } else if (action == SettleAction.SETTLE_ACTION_POSTPONE) {
-      put(uncounted(row).in(RowState.ROW_STATE_WAITING, dueMs(settlement.getDelayMs())));
-    } else {
-      noteFailure(
-          row,
-          "A worker released the " + (isLast(row.deliveries()) ? "last delivery" : "record"),
-          reason);
-      retry(row, settlement.hasDelayMs() ? settlement.getDelayMs() : backoffMs(row));
+    switch (action) {
+      case SETTLE_ACTION_ACCEPT -> {
+        put(row.finished());
+        totals.setAccepted(totals.getAccepted() + 1);
+      }
+      case SETTLE_ACTION_REJECT -> {
+        noteFailure(row, "A worker rejected the record", reason);
+        kill(row);
+      }
+      case SETTLE_ACTION_RENEW ->
+          // The worker paces its renewals by the length that its Receive named.
+          put(row);
+      case SETTLE_ACTION_RETURN -> put(uncounted(row));
+      case SETTLE_ACTION_POSTPONE ->
+          put(uncounted(row).in(RowState.ROW_STATE_WAITING, dueMs(settlement.getDelayMs())));
+      default -> {
+        noteFailure(
+            row,
+            "A worker released the " + (isLast(row.deliveries()) ? "last delivery" : "record"),
+            reason);
+        retry(row, settlement.hasDelayMs() ? settlement.getDelayMs() : backoffMs(row));
+      }
     }
     return APPLIED;
   }

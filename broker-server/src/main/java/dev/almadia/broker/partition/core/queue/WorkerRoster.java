@@ -34,12 +34,11 @@ public final class WorkerRoster {
 
   public Stream<QueueWorker> workers() {
     return oldestFirst.entrySet().stream()
-        .map(
-            one ->
-                QueueWorker.newBuilder()
-                    .setName(one.getKey())
-                    .setLastSeenMs(one.getValue().wallMs)
-                    .build());
+        .map(one ->
+            QueueWorker.newBuilder()
+                .setName(one.getKey())
+                .setLastSeenMs(one.getValue().wallMs)
+                .build());
   }
 
   public long bytes() {

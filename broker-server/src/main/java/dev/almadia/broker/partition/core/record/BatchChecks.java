@@ -128,11 +128,10 @@ public final class BatchChecks {
     Decision<RecordSetScanner.Scan.Sound> scan =
         CompressedChecks.checkHeader(set, bytesMax)
             .then(ok -> TopicCodecs.check(topic, config, set.codec()))
-            .then(
-                ok ->
-                    forwardedScan != null
-                        ? Decision.accept(forwardedScan)
-                        : CompressedChecks.scan(set, RecordSetScanner.Rules.of(config)));
+            .then(ok ->
+                forwardedScan != null
+                    ? Decision.accept(forwardedScan)
+                    : CompressedChecks.scan(set, RecordSetScanner.Rules.of(config)));
     if (scan.isRefused()) {
       return Decision.refuse(scan.error());
     }

@@ -5,6 +5,7 @@ import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.v1.DamagedRange;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
@@ -42,16 +43,15 @@ public final class LostRanges {
     }
     List<LostRange> parts = new ArrayList<>();
     ranges.stream()
-        .map(
-            one ->
-                of(
-                    Math.max(fromOffset, one.getFromOffset()),
-                    Math.min(toOffset, one.getToOffset()),
-                    one.getHighestTimestampMs()))
+        .map(one ->
+            of(
+                Math.max(fromOffset, one.getFromOffset()),
+                Math.min(toOffset, one.getToOffset()),
+                one.getHighestTimestampMs()))
         .filter(part -> part.getFromOffset() < part.getToOffset())
         .sorted(Comparator.comparingLong(LostRange::getFromOffset))
         .forEachOrdered(part -> add(parts, part));
-    return parts;
+    return Collections.unmodifiableList(parts);
   }
 
   /** A segment's losses from an offset on. An unsafe recovery may have shortened the segment. */

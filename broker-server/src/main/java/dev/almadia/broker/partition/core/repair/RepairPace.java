@@ -79,12 +79,9 @@ public final class RepairPace {
   private boolean hasNew(List<Damage> damage) {
     return !damage.equals(left)
         && damage.stream()
-            .anyMatch(
-                one ->
-                    left.stream()
-                        .noneMatch(
-                            old ->
-                                old.fromIndex() <= one.fromIndex()
-                                    && one.toIndex() <= old.toIndex()));
+            .anyMatch(one ->
+                left.stream()
+                    .noneMatch(old ->
+                        old.fromIndex() <= one.fromIndex() && one.toIndex() <= old.toIndex()));
   }
 }

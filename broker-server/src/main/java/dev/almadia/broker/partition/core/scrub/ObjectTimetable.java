@@ -53,11 +53,10 @@ public final class ObjectTimetable {
       long fromMs = Math.max(plannedUntilMs, nowMs - pace.intervalMs());
       plannedUntilMs = nowMs + pace.turnMs();
       uploaded.get().stream()
-          .map(
-              segment ->
-                  new Visit(
-                      unfinished.contains(segment.getName()) ? nowMs : timeAfter(fromMs, segment),
-                      segment))
+          .map(segment ->
+              new Visit(
+                  unfinished.contains(segment.getName()) ? nowMs : timeAfter(fromMs, segment),
+                  segment))
           .filter(visit -> visit.timeMs() <= plannedUntilMs)
           .forEach(planned::add);
       unfinished.clear();

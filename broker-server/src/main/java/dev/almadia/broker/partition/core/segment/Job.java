@@ -18,14 +18,12 @@ public sealed interface Job {
   }
 
   default Kind kind() {
-    if (this instanceof Roll) {
-      return Kind.ROLL;
-    } else if (this instanceof IndexKeys) {
-      return Kind.KEY_INDEX;
-    } else if (this instanceof StartPass || this instanceof ContinuePass) {
-      return Kind.PASS;
-    }
-    return this instanceof Merge ? Kind.MERGE : Kind.BASIC;
+    return switch (this) {
+      case Roll _ -> Kind.ROLL;
+      case IndexKeys _ -> Kind.KEY_INDEX;
+      case StartPass _, ContinuePass _ -> Kind.PASS;
+      default -> this instanceof Merge ? Kind.MERGE : Kind.BASIC;
+    };
   }
 
   /** Lists the next segments of the partition that this one is restored from. */

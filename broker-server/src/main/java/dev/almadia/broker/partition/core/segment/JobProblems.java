@@ -40,9 +40,8 @@ public final class JobProblems {
     }
     problems
         .values()
-        .removeIf(
-            problem ->
-                problem.isOfObjectStore() && nowNanos - problem.seenNanos() >= STORE_QUIET_NANOS);
+        .removeIf(problem ->
+            problem.isOfObjectStore() && nowNanos - problem.seenNanos() >= STORE_QUIET_NANOS);
   }
 
   /** The planner has chosen no job. */

@@ -16,12 +16,10 @@ public final class KeyMerge {
 
   /** By digest, and the newest segment first. */
   private final PriorityQueue<Input> heads =
-      new PriorityQueue<>(
-          (one, other) -> {
-            int order =
-                KeyDigest.compare(one.rows.high, one.rows.low, other.rows.high, other.rows.low);
-            return order != 0 ? order : Long.compare(other.rows.endOffset, one.rows.endOffset);
-          });
+      new PriorityQueue<>((one, other) -> {
+        int order = KeyDigest.compare(one.rows.high, one.rows.low, other.rows.high, other.rows.low);
+        return order != 0 ? order : Long.compare(other.rows.endOffset, one.rows.endOffset);
+      });
 
   private final Iterator<Input> unopened;
 

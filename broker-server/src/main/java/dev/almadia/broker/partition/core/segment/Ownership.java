@@ -64,21 +64,17 @@ public final class Ownership {
             .collect(Collectors.toSet());
     long fromVersion =
         garbage.stream()
-            .mapToLong(
-                name ->
-                    named.contains(name)
-                        ? oldest.version()
-                        : Objects.requireNonNull(Stamp.of(name)).version())
+            .mapToLong(name ->
+                named.contains(name)
+                    ? oldest.version()
+                    : Objects.requireNonNull(Stamp.of(name)).version())
             .min()
             .orElse(Long.MAX_VALUE);
     return own.uploadedPart().segments().stream()
-        .filter(
-            segment -> {
-              Stamp stamp = Stamp.of(segment.getName());
-              return stamp != null
-                  && stamp.epoch() == Lineage.NONE
-                  && stamp.version() >= fromVersion;
-            })
+        .filter(segment -> {
+          Stamp stamp = Stamp.of(segment.getName());
+          return stamp != null && stamp.epoch() == Lineage.NONE && stamp.version() >= fromVersion;
+        })
         .toList();
   }
 }

@@ -105,11 +105,10 @@ public record PlannerState(
    * all pauses.
    */
   public PlannerState afterRequest(long endOffset) {
-    return with(
-        next -> {
-          next.waitingEnd = endOffset;
-          next.pauses = Map.of();
-        });
+    return with(next -> {
+      next.waitingEnd = endOffset;
+      next.pauses = Map.of();
+    });
   }
 
   /** The request that was served has its answer. */
@@ -130,11 +129,10 @@ public record PlannerState(
 
   /** The pass or the merge has ended, or the partition is no longer compacted by this leader. */
   public PlannerState afterPass() {
-    return with(
-        next -> {
-          next.pass = PassStage.IDLE;
-          next.dueSinceNanos = NONE;
-        });
+    return with(next -> {
+      next.pass = PassStage.IDLE;
+      next.dueSinceNanos = NONE;
+    });
   }
 
   public PlannerState afterSuccess() {
@@ -150,16 +148,15 @@ public record PlannerState(
   }
 
   public PlannerState afterFailure(Job.Kind kind) {
-    return with(
-        next -> {
-          next.hasFailed = true;
-          if (endsPass(kind)) {
-            next.pass = PassStage.IDLE;
-            next.waitingEnd = isRequestWaiting() ? waitingEnd : servedEnd;
-            next.servedEnd = NONE;
-            next.passedEnd = 0;
-          }
-        });
+    return with(next -> {
+      next.hasFailed = true;
+      if (endsPass(kind)) {
+        next.pass = PassStage.IDLE;
+        next.waitingEnd = isRequestWaiting() ? waitingEnd : servedEnd;
+        next.servedEnd = NONE;
+        next.passedEnd = 0;
+      }
+    });
   }
 
   /** A kind of job has failed for a reason that lasts. */

@@ -117,11 +117,10 @@ public final class SegmentPlanner {
     List<Segment> small = awaitsPass ? List.of() : toMergeBeforePass(facts, before, rules);
     PassStage stage = nextStage(before.pass(), duePass != null || !small.isEmpty());
     PlannerState state =
-        before.with(
-            next -> {
-              next.pass = stage;
-              next.hasJustRolled = false;
-            });
+        before.with(next -> {
+          next.pass = stage;
+          next.hasJustRolled = false;
+        });
 
     boolean rollYields = before.hasJustRolled() && (mayIndex || state.hasPassTurn());
     if (!rollYields && isCompactedRollDue(facts, log, state, rules)) {
@@ -139,11 +138,10 @@ public final class SegmentPlanner {
     }
     if (duePass != null) {
       PlannerState running =
-          state.with(
-              next -> {
-                next.pass = PassStage.RUNNING;
-                next.passedEnd = duePass.isMarked() ? 0 : duePass.endOffset();
-              });
+          state.with(next -> {
+            next.pass = PassStage.RUNNING;
+            next.passedEnd = duePass.isMarked() ? 0 : duePass.endOffset();
+          });
       return new Plan(new Job.StartPass(duePass), isRequestReady ? serving(running) : running);
     }
     if (isRequestReady) {
@@ -216,11 +214,10 @@ public final class SegmentPlanner {
   }
 
   private static PlannerState serving(PlannerState state) {
-    return state.with(
-        next -> {
-          next.servedEnd = state.waitingEnd();
-          next.waitingEnd = PlannerState.NONE;
-        });
+    return state.with(next -> {
+      next.servedEnd = state.waitingEnd();
+      next.waitingEnd = PlannerState.NONE;
+    });
   }
 
   /** Tracks since when compaction is due: from its first job until it is idle, or a pass ends. */
@@ -268,11 +265,10 @@ public final class SegmentPlanner {
                 .toMerge(list.segments().subList(0, list.uploadedCount()), facts.store().isLost())
             : List.of();
     PlannerState state =
-        before.with(
-            next -> {
-              next.pass = nextStage(before.pass(), !small.isEmpty());
-              next.unmerged = searches && small.isEmpty() ? list : before.unmerged();
-            });
+        before.with(next -> {
+          next.pass = nextStage(before.pass(), !small.isEmpty());
+          next.unmerged = searches && small.isEmpty() ? list : before.unmerged();
+        });
     // Other partitions wait for the turn, so a merge that has it goes before a roll.
     if (state.hasPassTurn()) {
       return new Plan(new Job.Merge(small, false), state);

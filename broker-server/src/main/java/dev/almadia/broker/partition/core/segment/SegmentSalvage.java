@@ -138,10 +138,9 @@ public final class SegmentSalvage {
       addAll(
           rows.position(block),
           versions.stream()
-              .flatMap(
-                  bytes ->
-                      DamagedBlocks.search(bytes, rows.nextOffset(block), rows.blockCrc32c(block))
-                          .stream()),
+              .flatMap(bytes ->
+                  DamagedBlocks.search(bytes, rows.nextOffset(block), rows.blockCrc32c(block))
+                      .stream()),
           rows.highestTimeMs(block));
       if (foundEnd < end) {
         loseUntil(rows.nextOffset(block), rows.highestTimeMs(block));

@@ -79,12 +79,11 @@ public final class AbortedRanges {
 
   synchronized KafkaTransactionTableState.Builder state() {
     var state = KafkaTransactionTableState.newBuilder().setForgottenBefore(forgottenBefore);
-    byMarker.forEach(
-        range ->
-            state
-                .addAborted(range.producerId())
-                .addAborted(range.firstOffset())
-                .addAborted(range.markerOffset()));
+    byMarker.forEach(range ->
+        state
+            .addAborted(range.producerId())
+            .addAborted(range.firstOffset())
+            .addAborted(range.markerOffset()));
     return state;
   }
 }

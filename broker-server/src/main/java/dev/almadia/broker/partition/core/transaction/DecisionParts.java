@@ -56,7 +56,7 @@ public final class DecisionParts {
                 "a receipt of another transaction",
                 "must all be of transaction " + id));
       }
-      ranges.computeIfAbsent(receipt.partition(), unused -> new ArrayList<>()).add(receipt.range());
+      ranges.computeIfAbsent(receipt.partition(), _ -> new ArrayList<>()).add(receipt.range());
       records += receipt.range().getRecordCount();
     }
     if (ranges.size() > PARTITIONS_MAX) {
@@ -74,13 +74,9 @@ public final class DecisionParts {
       return Decision.refuse(TransactionErrors.countMismatch(recordCount, records));
     }
     List<DecisionPart> parts = new ArrayList<>();
-    ranges.forEach(
-        (partition, all) ->
-            parts.add(
-                DecisionPart.newBuilder()
-                    .setParticipant(partition)
-                    .addAllRanges(joined(all))
-                    .build()));
+    ranges.forEach((partition, all) ->
+        parts.add(
+            DecisionPart.newBuilder().setParticipant(partition).addAllRanges(joined(all)).build()));
     return Decision.accept(parts);
   }
 

@@ -109,9 +109,7 @@ public final class StagedTable {
 
   private void add(TransactionHandle handle, StagedEntry entry) {
     handleBytes += transactions.containsKey(handle.getId()) ? 0 : bytesOf(handle);
-    transactions
-        .computeIfAbsent(handle.getId(), unused -> new StagedTransaction(handle))
-        .add(entry);
+    transactions.computeIfAbsent(handle.getId(), _ -> new StagedTransaction(handle)).add(entry);
     entries++;
     bytes += entry.getBytes();
     recordIds += entry.getRecordIdCount();

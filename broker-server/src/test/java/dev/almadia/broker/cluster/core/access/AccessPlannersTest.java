@@ -272,11 +272,10 @@ class AccessPlannersTest {
             revoke(binding(ACCESS_ROLE_ADMIN).setPrincipal("group:ops")).value(), member,
             ChangeAccess.newBuilder().addRefuseFingerprints("f").build(), root);
 
-    victims.forEach(
-        (change, victim) ->
-            assertThat(List.of(key, root, member))
-                .filteredOn(caller -> ADMINS.checkNoLockout(access(), caller, change).isRefused())
-                .containsExactly(victim));
+    victims.forEach((change, victim) ->
+        assertThat(List.of(key, root, member))
+            .filteredOn(caller -> ADMINS.checkNoLockout(access(), caller, change).isRefused())
+            .containsExactly(victim));
     assertThat(causeOf(ADMINS.checkCaller(Images.formed(3), root)))
         .isEqualTo("FEATURE_NOT_ENABLED");
   }

@@ -176,10 +176,9 @@ class AclRulesTest {
     add("allow User:CN=ann ALL" + CLUSTER, "allow User:CN=ann READ GROUP g *");
     List<String> open = new ArrayList<>();
     Protos.publicRpcs().stream()
-        .filter(
-            rpc ->
-                may(ANN, PERMISSION_CLUSTER_ADMINISTER, rpc.getName(), "")
-                    || may(ANN, PERMISSION_GROUP_MANAGE, rpc.getName(), "g"))
+        .filter(rpc ->
+            may(ANN, PERMISSION_CLUSTER_ADMINISTER, rpc.getName(), "")
+                || may(ANN, PERMISSION_GROUP_MANAGE, rpc.getName(), "g"))
         .forEach(rpc -> open.add(rpc.getName()));
 
     assertThat(open)

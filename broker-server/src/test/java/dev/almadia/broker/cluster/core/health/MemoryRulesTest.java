@@ -28,11 +28,10 @@ class MemoryRulesTest {
     assertThat(MemoryRules.apply(Map.of(2, groupsAt(79)))).isEmpty();
     assertThat(MemoryRules.apply(Map.of(2, groupsAt(80))))
         .singleElement()
-        .satisfies(
-            finding -> {
-              assertThat(finding.getMessage()).contains("broker 2 uses 80 %", "key:ads holds 70 %");
-              assertThat(finding.getHint()).isEqualTo("delete groups, or raise group-memory-bytes");
-            });
+        .satisfies(finding -> {
+          assertThat(finding.getMessage()).contains("broker 2 uses 80 %", "key:ads holds 70 %");
+          assertThat(finding.getHint()).isEqualTo("delete groups, or raise group-memory-bytes");
+        });
   }
 
   @Test

@@ -38,10 +38,8 @@ class AccessImageTest {
     List<Binding> all = new ArrayList<>();
     for (int index = 1; index <= 1_500; index++) {
       Binding binding = drawBinding();
-      all.removeIf(
-          old ->
-              old.getPrincipal().equals(binding.getPrincipal())
-                  && old.getRole() == binding.getRole());
+      all.removeIf(old ->
+          old.getPrincipal().equals(binding.getPrincipal()) && old.getRole() == binding.getRole());
       ChangeAccess.Builder change = ChangeAccess.newBuilder();
       if (random.nextInt(4) == 0) {
         all.add(binding);

@@ -109,24 +109,23 @@ class RebalancePlanTest {
     image
         .partitionsByRaftGroup()
         .values()
-        .forEach(
-            placed -> {
-              List<Integer> present = placed.partition().replicas();
-              int factor = 1 + random.nextInt(usable.size() + 1);
-              List<Integer> fitted = placement.refit(placed, factor, Set.of(leaver));
-              if (factor > usable.size()) {
-                assertThat(fitted).isNull();
-                return;
-              }
-              assertThat(fitted).hasSize(factor).doesNotContain(leaver).doesNotHaveDuplicates();
-              List<Integer> kept = new ArrayList<>(present);
-              kept.remove(Integer.valueOf(leaver));
-              long stays = fitted.stream().filter(kept::contains).count();
-              assertThat(stays).isEqualTo(Math.min(factor, kept.size()));
-              if (present.get(0) != leaver) {
-                assertThat(fitted.get(0)).isEqualTo(present.get(0));
-              }
-            });
+        .forEach(placed -> {
+          List<Integer> present = placed.partition().replicas();
+          int factor = 1 + random.nextInt(usable.size() + 1);
+          List<Integer> fitted = placement.refit(placed, factor, Set.of(leaver));
+          if (factor > usable.size()) {
+            assertThat(fitted).isNull();
+            return;
+          }
+          assertThat(fitted).hasSize(factor).doesNotContain(leaver).doesNotHaveDuplicates();
+          List<Integer> kept = new ArrayList<>(present);
+          kept.remove(Integer.valueOf(leaver));
+          long stays = fitted.stream().filter(kept::contains).count();
+          assertThat(stays).isEqualTo(Math.min(factor, kept.size()));
+          if (present.get(0) != leaver) {
+            assertThat(fitted.get(0)).isEqualTo(present.get(0));
+          }
+        });
   }
 
   /** Topics on three brokers, and then more brokers. */
@@ -177,14 +176,13 @@ class RebalancePlanTest {
     image
         .partitionsByRaftGroup()
         .values()
-        .forEach(
-            placed -> {
-              List<Integer> replicas = placed.partition().replicas();
-              List<Integer> all = List.copyOf(image.brokers().keySet());
-              assertThat(zoneCost(image, replicas))
-                  .as("%s on %s", placed.resource(), replicas)
-                  .isEqualTo(bestCost(image, all, new ArrayList<>(), replicas.size()));
-            });
+        .forEach(placed -> {
+          List<Integer> replicas = placed.partition().replicas();
+          List<Integer> all = List.copyOf(image.brokers().keySet());
+          assertThat(zoneCost(image, replicas))
+              .as("%s on %s", placed.resource(), replicas)
+              .isEqualTo(bestCost(image, all, new ArrayList<>(), replicas.size()));
+        });
   }
 
   /** Tries all sets of brokers. */
@@ -241,9 +239,8 @@ class RebalancePlanTest {
     image
         .partitionsByRaftGroup()
         .values()
-        .forEach(
-            placed ->
-                placed.partition().replicas().forEach(id -> holds.merge(id, 1, Integer::sum)));
+        .forEach(placed ->
+            placed.partition().replicas().forEach(id -> holds.merge(id, 1, Integer::sum)));
     return holds;
   }
 
@@ -287,9 +284,8 @@ class RebalancePlanTest {
     Map<Long, Long> sizes = new HashMap<>();
     image
         .partitionsByRaftGroup()
-        .forEach(
-            (group, one) ->
-                sizes.put(group, one.partition().preferredLeader() == 1 ? 100L << 20 : 1L << 20));
+        .forEach((group, one) ->
+            sizes.put(group, one.partition().preferredLeader() == 1 ? 100L << 20 : 1L << 20));
 
     List<Move> plan = RebalancePlan.of(image, image.brokers().keySet(), sizes, 10_000);
 
@@ -341,12 +337,9 @@ class RebalancePlanTest {
     ReplicaPlacement placement = new ReplicaPlacement(image, Set.of(2, 3, 4, 5), Map.of());
     List<Move> plan =
         image.partitionsByRaftGroup().values().stream()
-            .map(
-                one ->
-                    new Move(
-                        one.partition().raftGroupId(),
-                        List.of(),
-                        placement.refit(one, 1, Set.of(1))))
+            .map(one ->
+                new Move(
+                    one.partition().raftGroupId(), List.of(), placement.refit(one, 1, Set.of(1))))
             .toList();
 
     MetadataImage after = applied(image, plan);

@@ -48,12 +48,11 @@ class ReplicaPlacementTest {
     image
         .partitionsByRaftGroup()
         .values()
-        .forEach(
-            placed -> {
-              List<Integer> ids = placed.partition().replicas();
-              ids.subList(1, ids.size())
-                  .forEach(id -> pairs.merge(ids.get(0) + ">" + id, 1, Integer::sum));
-            });
+        .forEach(placed -> {
+          List<Integer> ids = placed.partition().replicas();
+          ids.subList(1, ids.size())
+              .forEach(id -> pairs.merge(ids.get(0) + ">" + id, 1, Integer::sum));
+        });
 
     assertThat(pairs).hasSize(20);
     assertThat(pairs.values()).allMatch(count -> count >= 10 && count <= 30);
@@ -102,13 +101,12 @@ class ReplicaPlacementTest {
     image
         .partitionsByRaftGroup()
         .values()
-        .forEach(
-            placed -> {
-              List<Integer> ids = placed.partition().replicas();
-              assertThat(new HashSet<>(ids)).hasSameSizeAs(ids);
-              leads.merge(ids.get(0), 1, Integer::sum);
-              ids.forEach(id -> holds.merge(id, 1, Integer::sum));
-            });
+        .forEach(placed -> {
+          List<Integer> ids = placed.partition().replicas();
+          assertThat(new HashSet<>(ids)).hasSameSizeAs(ids);
+          leads.merge(ids.get(0), 1, Integer::sum);
+          ids.forEach(id -> holds.merge(id, 1, Integer::sum));
+        });
     assertThat(spread(leads)).as("leaders %s", leads).isLessThanOrEqualTo(1);
     assertThat(spread(holds)).as("replicas %s", holds).isLessThanOrEqualTo(2);
   }

@@ -86,10 +86,9 @@ class LongNamesTest {
             owner.clone().addTopicPatterns("t".repeat(249)).build(),
             owner.clone().addGroupPatterns("g".repeat(1_024)).build(),
             owner.clone().addProducerPatterns("p".repeat(1_024) + "*").build())) {
-      assertNeedsLevel3(
-          image ->
-              BindingPlanner.grant(image.access(), binding)
-                  .then(change -> BindingPlanner.checkLevel(binding, image)));
+      assertNeedsLevel3(image ->
+          BindingPlanner.grant(image.access(), binding)
+              .then(change -> BindingPlanner.checkLevel(binding, image)));
     }
     Binding released = owner.addTopicPatterns("t".repeat(200) + "*").build();
     assertThat(BindingPlanner.checkLevel(released, before).isRefused()).isFalse();

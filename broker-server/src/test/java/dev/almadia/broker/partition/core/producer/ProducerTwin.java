@@ -48,16 +48,15 @@ final class ProducerTwin {
 
   ProducerTwin copy() {
     ProducerTwin copy = new ProducerTwin();
-    producers.forEach(
-        (id, one) -> {
-          One same = new One();
-          same.epoch = one.epoch;
-          same.session = one.session;
-          same.stored.addAll(one.stored);
-          same.complete.addAll(one.complete);
-          same.breaks.addAll(one.breaks);
-          copy.producers.put(id, same);
-        });
+    producers.forEach((id, one) -> {
+      One same = new One();
+      same.epoch = one.epoch;
+      same.session = one.session;
+      same.stored.addAll(one.stored);
+      same.complete.addAll(one.complete);
+      same.breaks.addAll(one.breaks);
+      copy.producers.put(id, same);
+    });
     return copy;
   }
 
@@ -116,11 +115,10 @@ final class ProducerTwin {
   private static boolean isStored(One one, long sequence) {
     return one.stored.stream()
         .map(Stored::range)
-        .anyMatch(
-            known ->
-                known.isDense()
-                    && known.firstSequence() <= sequence
-                    && sequence <= known.lastSequence());
+        .anyMatch(known ->
+            known.isDense()
+                && known.firstSequence() <= sequence
+                && sequence <= known.lastSequence());
   }
 
   private static boolean isComplete(One one, SequenceRange range) {

@@ -30,10 +30,9 @@ class OpenRowsTest {
         && row.timeMs() <= nowMs
         && (row.key() == QueueRow.NO_KEY
             || all.stream()
-                .noneMatch(
-                    other ->
-                        other.key() == row.key()
-                            && (other.offset() < row.offset() || other.isTaken())));
+                .noneMatch(other ->
+                    other.key() == row.key()
+                        && (other.offset() < row.offset() || other.isTaken())));
   }
 
   @Test

@@ -230,9 +230,8 @@ class ParkingTest extends QueueSteps {
     Map<String, Long> oldest = new TreeMap<>();
     dueMs
         .keySet()
-        .forEach(
-            offset ->
-                oldest.putIfAbsent(log.get(offset).getRecord().getKey().toStringUtf8(), offset));
+        .forEach(offset ->
+            oldest.putIfAbsent(log.get(offset).getRecord().getKey().toStringUtf8(), offset));
     return oldest.values().stream().filter(offset -> dueMs.get(offset) <= nowMs).toList();
   }
 

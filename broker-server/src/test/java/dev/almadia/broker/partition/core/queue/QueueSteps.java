@@ -90,12 +90,11 @@ abstract class QueueSteps {
   }
 
   ReceiveResponse receive(ReceiveRequest.Builder call) {
-    return step(
-        draft -> {
-          draft.expire();
-          return new Leasing(draft, offset -> log.ceilingEntry(offset).getValue())
-              .lease(call.setMaxBytes(1 << 20).build());
-        });
+    return step(draft -> {
+      draft.expire();
+      return new Leasing(draft, offset -> log.ceilingEntry(offset).getValue())
+          .lease(call.setMaxBytes(1 << 20).build());
+    });
   }
 
   String settle(LeasedRecord record, SettleAction action) {

@@ -66,11 +66,10 @@ class BackupAgeTest {
     }
     new Random(1)
         .ints(500, 0, seconds)
-        .forEach(
-            offset -> {
-              long trueMs = 1000L * (seconds - offset - 1);
-              assertThat(ageMs(offset, WALL_MS, seconds))
-                  .isBetween(trueMs, trueMs + 1000L * seconds / 200);
-            });
+        .forEach(offset -> {
+          long trueMs = 1000L * (seconds - offset - 1);
+          assertThat(ageMs(offset, WALL_MS, seconds))
+              .isBetween(trueMs, trueMs + 1000L * seconds / 200);
+        });
   }
 }

@@ -95,9 +95,8 @@ class SegmentSalvageTest {
       SegmentSalvage.Part part = salvage.wanted();
       salvage.take(
           Stream.of(copies)
-              .map(
-                  copy ->
-                      Arrays.copyOfRange(copy, part.position(), part.position() + part.length()))
+              .map(copy ->
+                  Arrays.copyOfRange(copy, part.position(), part.position() + part.length()))
               .toList());
     }
     return salvage.finish("");

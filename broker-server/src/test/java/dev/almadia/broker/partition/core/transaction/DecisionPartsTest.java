@@ -30,14 +30,13 @@ class DecisionPartsTest {
     Random random = new Random(3);
     for (int round = 0; round < 2_000; round++) {
       List<StagedRange> ranges =
-          Stream.generate(
-                  () ->
-                      StagedRange.newBuilder()
-                          .setTerm(random.nextInt(2))
-                          .setIndex(random.nextInt(2))
-                          .setFirstRecord(random.nextInt(6))
-                          .setRecordCount(1 + random.nextInt(3))
-                          .build())
+          Stream.generate(() ->
+                  StagedRange.newBuilder()
+                      .setTerm(random.nextInt(2))
+                      .setIndex(random.nextInt(2))
+                      .setFirstRecord(random.nextInt(6))
+                      .setRecordCount(1 + random.nextInt(3))
+                      .build())
               .limit(4)
               .toList();
       List<String> records = ranges.stream().flatMap(DecisionPartsTest::recordsOf).toList();

@@ -97,9 +97,8 @@ final class CutFaults {
     return Fault.of(
         FaultShape.text(bridge) + " is the bridge to " + FaultShape.text(side),
         active ->
-            active.shapeNetwork(
-                (from, to) ->
-                    from == bridge || to == bridge || side.contains(from) == side.contains(to)));
+            active.shapeNetwork((from, to) ->
+                from == bridge || to == bridge || side.contains(from) == side.contains(to)));
   }
 
   /** Each hears a majority, and each another one. */

@@ -88,10 +88,9 @@ final class StallFaults {
   private static List<GroupView> led(SimCluster cluster, int id) {
     return cluster.broker(id).views().stream()
         .filter(view -> view.role() == Role.LEADER && isWhole(cluster, 0))
-        .filter(
-            view ->
-                othersOf(cluster, id, view).stream()
-                    .allMatch(other -> other.lastIndex() + LAG_ENTRIES_MAX >= view.commitIndex()))
+        .filter(view ->
+            othersOf(cluster, id, view).stream()
+                .allMatch(other -> other.lastIndex() + LAG_ENTRIES_MAX >= view.commitIndex()))
         .toList();
   }
 
@@ -114,11 +113,10 @@ final class StallFaults {
 
       boolean hasMoved =
           others.stream()
-              .anyMatch(
-                  view ->
-                      view.commitIndex() > before.lastIndex()
-                          && view.term() > before.term()
-                          && view.leaderId() != id);
+              .anyMatch(view ->
+                  view.commitIndex() > before.lastIndex()
+                      && view.term() > before.term()
+                      && view.leaderId() != id);
       if (couldMove && !hasMoved) {
         fail(active, rule, "broker " + id + " had " + before + ", the others have " + others);
       }

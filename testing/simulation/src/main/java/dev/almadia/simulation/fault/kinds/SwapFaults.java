@@ -162,9 +162,8 @@ final class SwapFaults {
       return;
     }
     founders.forEach(active::kill);
-    active.shapeNetwork(
-        (from, to) ->
-            !(from > count && unreached.contains(to)) && !(to > count && unreached.contains(from)));
+    active.shapeNetwork((from, to) ->
+        !(from > count && unreached.contains(to)) && !(to > count && unreached.contains(from)));
     founders.forEach(id -> active.later(random.below(3_000), () -> active.letStart(id)));
   }
 }

@@ -104,11 +104,10 @@ final class TransactionFaults {
     return Fault.of(
         "calls come up to " + millisMax + " ms late",
         active ->
-            active.holdCalls(
-                method ->
-                    isAboutTransactions(method) && active.random().chance(0.3)
-                        ? active.random().between(1, millisMax)
-                        : 0));
+            active.holdCalls(method ->
+                isAboutTransactions(method) && active.random().chance(0.3)
+                    ? active.random().between(1, millisMax)
+                    : 0));
   }
 
   private static boolean isAboutTransactions(String method) {

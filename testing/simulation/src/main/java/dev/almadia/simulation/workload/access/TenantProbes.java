@@ -142,11 +142,10 @@ final class TenantProbes {
             leaderships().stream()
                 .filter(confirmed::contains)
                 .findFirst()
-                .ifPresent(
-                    leader ->
-                        broken(
-                            "a revoked right allows nothing",
-                            where + ", served by broker " + leader.broker())),
+                .ifPresent(leader ->
+                    broken(
+                        "a revoked right allows nothing",
+                        where + ", served by broker " + leader.broker())),
         problem -> {});
   }
 
@@ -212,9 +211,8 @@ final class TenantProbes {
             boolean isForbidden =
                 message.getBatchesList().stream()
                     .flatMap(batch -> batch.getRecords().getRecordsList().stream())
-                    .anyMatch(
-                        record ->
-                            record.getValue().toStringUtf8().contains(markOf(tenant, broker)));
+                    .anyMatch(record ->
+                        record.getValue().toStringUtf8().contains(markOf(tenant, broker)));
             if (isForbidden) {
               broken("a revocation ends open streams", where + " as " + tenant);
             }

@@ -10,7 +10,6 @@ import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;
 import dev.almadia.simulation.workload.Pace;
-import dev.almadia.simulation.workload.Workload;
 import dev.almadia.simulation.workload.WorkloadClient;
 import dev.almadia.simulation.workload.WorkloadOptions;
 import dev.almadia.v1.Blocker;
@@ -199,7 +198,7 @@ public final class ClusterAdminClient implements WorkloadClient {
         .forEach(broker -> left.add(broker.brokerId()));
     List<Integer> after = new ArrayList<>();
     while (after.size() < before.size() && !left.isEmpty()) {
-      after.add(left.remove(caller.random().below(left.size())));
+      after.add(left.remove(/* index */ caller.random().below(left.size())));
     }
     if (after.size() == before.size() && !after.equals(before)) {
       request.addMoves(
@@ -267,7 +266,7 @@ public final class ClusterAdminClient implements WorkloadClient {
     order("SetBalancing", request, ClusterServiceStub::setBalancing);
   }
 
-  /** Asks until all that runs waits for people; see {@link Workload#askOperations}. */
+  /** Asks until all that runs waits for people. */
   public BooleanSupplier askOperations() {
     ask();
     return () -> unexplained == null;
@@ -291,9 +290,8 @@ public final class ClusterAdminClient implements WorkloadClient {
         response -> {
           unexplained =
               response.getOperationsList().stream()
-                  .filter(
-                      one ->
-                          one.getBlockersList().stream().noneMatch(ClusterAdminClient::isForPeople))
+                  .filter(one ->
+                      one.getBlockersList().stream().noneMatch(ClusterAdminClient::isForPeople))
                   .map(ClusterAdminClient::text)
                   .findFirst()
                   .orElse(null);

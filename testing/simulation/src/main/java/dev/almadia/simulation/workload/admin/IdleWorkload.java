@@ -105,13 +105,12 @@ public final class IdleWorkload implements Workload {
   private boolean isAsleep() {
     return cluster.deployed().stream()
         .map(id -> cluster.broker(id).running())
-        .allMatch(
-            running ->
-                running != null
-                    && running.node().shards().stream()
-                            .map(RaftShard::stats)
-                            .mapToInt(stats -> stats.groups() - stats.sleepingGroups())
-                            .sum()
-                        <= 1);
+        .allMatch(running ->
+            running != null
+                && running.node().shards().stream()
+                        .map(RaftShard::stats)
+                        .mapToInt(stats -> stats.groups() - stats.sleepingGroups())
+                        .sum()
+                    <= 1);
   }
 }

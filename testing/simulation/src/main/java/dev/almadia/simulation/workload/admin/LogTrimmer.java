@@ -75,7 +75,7 @@ public final class LogTrimmer implements WorkloadClient {
     long index = caller.random().between(stored.firstIndex(), last);
     long beforeOffset = stored.entry(index).nextOffset();
     // It has no answer, so it stays open in the history: from now on these may be gone.
-    var unused =
+    var _ =
         caller
             .world()
             .recorder()

@@ -142,9 +142,8 @@ final class CombinedWorkload implements Workload, SegmentChecks.Restores {
     return !options.has(Trait.UPGRADE)
         || cluster.deployed().stream()
             .map(id -> cluster.broker(id).running())
-            .allMatch(
-                running ->
-                    running != null && running.image().featureLevel() == FeatureLevels.NEWEST);
+            .allMatch(running ->
+                running != null && running.image().featureLevel() == FeatureLevels.NEWEST);
   }
 
   private void registerSchema() {
@@ -247,18 +246,16 @@ final class CombinedWorkload implements Workload, SegmentChecks.Restores {
       List.of(topic, topics.get(0)).forEach(one -> one.noteIf(hasRecords, Trait.RESTORE));
       if (!Objects.requireNonNull(backup).hasHarmed()) {
         LongStream.range(source.startOffset(), copy.adoption().getEndOffset())
-            .filter(
-                offset ->
-                    !source.records().isRemoved(offset)
-                        && !source.records().at(offset).equals(copy.records().at(offset)))
-            .forEach(
-                offset ->
-                    world
-                        .responseChecks()
-                        .broken(
-                            "G1",
-                            "a restore lacks no uploaded record",
-                            topic.name() + "/" + partition.partition() + " offset " + offset));
+            .filter(offset ->
+                !source.records().isRemoved(offset)
+                    && !source.records().at(offset).equals(copy.records().at(offset)))
+            .forEach(offset ->
+                world
+                    .responseChecks()
+                    .broken(
+                        "G1",
+                        "a restore lacks no uploaded record",
+                        topic.name() + "/" + partition.partition() + " offset " + offset));
       }
     }
   }

@@ -399,11 +399,10 @@ public final class CompactionWorkload implements Workload {
     for (ByteString key : table.keys) {
       List<Long> kept =
           table.records().offsetsOf(key).stream()
-              .filter(
-                  offset ->
-                      offset >= table.ledger.startOffset()
-                          && offset < endOffset
-                          && !table.records().isRemoved(offset))
+              .filter(offset ->
+                  offset >= table.ledger.startOffset()
+                      && offset < endOffset
+                      && !table.records().isRemoved(offset))
               .toList();
       if (kept.size() > 1) {
         return "'" + key.toStringUtf8() + "' is at " + kept;
@@ -427,17 +426,15 @@ public final class CompactionWorkload implements Workload {
             response ->
                 response.getEqual()
                     && table.ledger.segments().stream()
-                        .allMatch(
-                            segment ->
-                                segment.getUploaded()
-                                    || replicas.stream()
-                                        .allMatch(
-                                            id ->
-                                                cluster
-                                                    .broker(id)
-                                                    .disk()
-                                                    .segments()
-                                                    .hasIntact(table.groupId, segment))));
+                        .allMatch(segment ->
+                            segment.getUploaded()
+                                || replicas.stream()
+                                    .allMatch(id ->
+                                        cluster
+                                            .broker(id)
+                                            .disk()
+                                            .segments()
+                                            .hasIntact(table.groupId, segment))));
   }
 
   private boolean await(String rule, BooleanSupplier holds) {

@@ -216,13 +216,11 @@ final class Table {
         () -> {
           long end = Math.min(answer.getOffset(), records().endOffset());
           return LongStream.range(Math.max(answer.getLogStartOffset(), ledger.startOffset()), end)
-              .filter(
-                  offset ->
-                      records().isReadable(offset)
-                          && records().at(offset).record().getTimestampMs() >= timeMs)
-              .mapToObj(
-                  offset ->
-                      "time " + timeMs + " is at " + offset + ", not at " + answer.getOffset())
+              .filter(offset ->
+                  records().isReadable(offset)
+                      && records().at(offset).record().getTimestampMs() >= timeMs)
+              .mapToObj(offset ->
+                  "time " + timeMs + " is at " + offset + ", not at " + answer.getOffset())
               .findFirst()
               .orElse(null);
         });

@@ -63,12 +63,11 @@ final class TableMember {
       var read = FetchResponse.newBuilder().addAllBatches(message.getBatchesList()).build();
       TableReader.recordsOf(read)
           .tailMap(nextOffset)
-          .forEach(
-              (offset, record) -> {
-                if (record.hasKey()) {
-                  values.compute(record.getKey(), (key, old) -> record.hasValue() ? offset : null);
-                }
-              });
+          .forEach((offset, record) -> {
+            if (record.hasKey()) {
+              values.compute(record.getKey(), (key, old) -> record.hasValue() ? offset : null);
+            }
+          });
       nextOffset = Math.max(nextOffset, message.getNextOffset());
       if (message.getNextOffset() >= message.getHighWatermark()) {
         table.checkValues(startOffset, nextOffset, Map.copyOf(values));

@@ -202,12 +202,11 @@ final class TableReader {
   private void take(SortedMap<Long, Record> read, long next, long end) {
     caller.world().counts().addRead("table read", true);
     table.checkRead(nextOffset, next, read, isKafka);
-    read.forEach(
-        (offset, record) -> {
-          if (record.hasKey()) {
-            values.compute(record.getKey(), (key, before) -> record.hasValue() ? offset : null);
-          }
-        });
+    read.forEach((offset, record) -> {
+      if (record.hasKey()) {
+        values.compute(record.getKey(), (key, before) -> record.hasValue() ? offset : null);
+      }
+    });
     nextOffset = next;
     highWatermark = Math.max(highWatermark, end);
     if (nextOffset < highWatermark) {

@@ -79,7 +79,7 @@ public final class CostChecks {
 
   /** Checks a healed cluster whose clients have stopped. Returns false after a violation. */
   public boolean settle(List<Integer> healthy) {
-    boolean unused =
+    boolean _ =
         cluster.runUntil(JOIN_MILLIS, () -> files(healthy).stream().noneMatch(Cost::isTooHigh));
     note(files(healthy));
     noteUse(cluster.brokers().size());
@@ -96,18 +96,17 @@ public final class CostChecks {
 
   private List<Cost> files(List<Integer> healthy) {
     List<Cost> costs = new ArrayList<>();
-    partitions.forEach(
-        (groupId, partition) -> {
-          PartitionOfTopic placed = cluster.image().partitionOf(groupId);
-          if (placed != null) {
-            long most =
-                placed.partition().replicas().stream()
-                    .filter(healthy::contains)
-                    .map(id -> filesOn(cluster.broker(id), groupId))
-                    .reduce(0L, Math::max);
-            costs.add(partition.ofFiles(most));
-          }
-        });
+    partitions.forEach((groupId, partition) -> {
+      PartitionOfTopic placed = cluster.image().partitionOf(groupId);
+      if (placed != null) {
+        long most =
+            placed.partition().replicas().stream()
+                .filter(healthy::contains)
+                .map(id -> filesOn(cluster.broker(id), groupId))
+                .reduce(0L, Math::max);
+        costs.add(partition.ofFiles(most));
+      }
+    });
     return costs;
   }
 
@@ -157,10 +156,9 @@ public final class CostChecks {
   private void note(List<Cost> costs) {
     costs.stream()
         .filter(Cost::isTooHigh)
-        .forEach(
-            cost ->
-                tooHigh.merge(
-                    cost.what(), cost, (one, other) -> one.used() < other.used() ? other : one));
+        .forEach(cost ->
+            tooHigh.merge(
+                cost.what(), cost, (one, other) -> one.used() < other.used() ? other : one));
   }
 
   /** Reports the costs that were too high. Returns false after any violation. */

@@ -93,7 +93,7 @@ public final class OrdinaryDays implements Workload {
           .forEach(key -> rows.add(row(key, LARGE_VALUE_BYTES)));
       // So the first passes leave tombstones, which expire during the days.
       rows.add(tombstone(LARGE_KEYS + first));
-      long unused = calls.write(request("large", rows));
+      long _ = calls.write(request("large", rows));
     }
     use(costs);
     cluster.runFor(QUIET_MILLIS);
@@ -101,7 +101,7 @@ public final class OrdinaryDays implements Workload {
     // Only a leader loads objects, for its passes and merges.
     costs.noteUse(1);
     costs.idle(IDLE_MILLIS);
-    boolean unused = costs.judge();
+    boolean _ = costs.judge();
   }
 
   private void use(CostChecks costs) {
@@ -114,7 +114,7 @@ public final class OrdinaryDays implements Workload {
       for (int step = 0; step < STEPS_PER_SECOND; step++) {
         send("tutorial", row(random.below(tutorialKeys), 10));
         if (step % 3 == 0) {
-          send("large", tombstone(undeleted.remove(random.below(undeleted.size()))));
+          send("large", tombstone(undeleted.remove(/* index */ random.below(undeleted.size()))));
         }
         cluster.runFor(1_000 / STEPS_PER_SECOND);
       }
@@ -176,8 +176,7 @@ public final class OrdinaryDays implements Workload {
   }
 
   private void send(String topic, Record record) {
-    var unused =
-        calls.send(ProducerServiceGrpc.getProduceMethod(), request(topic, List.of(record)));
+    var _ = calls.send(ProducerServiceGrpc.getProduceMethod(), request(topic, List.of(record)));
   }
 
   private static ProduceRequest request(String topic, List<Record> records) {

@@ -54,7 +54,7 @@ final class CopyChecks {
         log.badIndexes().forEach(index -> checkCopyLeft(log, index));
       }
     }
-    var unused = cluster.world().loop().after(WATCH_NANOS, this::watch);
+    var _ = cluster.world().loop().after(WATCH_NANOS, this::watch);
   }
 
   private void checkCopyLeft(StoredGroup damaged, long index) {

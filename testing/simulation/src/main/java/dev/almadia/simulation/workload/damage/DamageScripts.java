@@ -77,7 +77,7 @@ final class DamageScripts {
     List<Integer> left = new ArrayList<>(cluster.deployed());
     List<Integer> brokers = new ArrayList<>();
     while (brokers.size() < replicas) {
-      brokers.add(left.remove(random.below(left.size())));
+      brokers.add(left.remove(/* index */ random.below(left.size())));
     }
     cluster.world().trace().note(0, "script:", name + " on " + brokers);
     KnownPartition partition = new KnownPartition(cluster, random, calls, brokers);
@@ -235,10 +235,9 @@ final class DamageScripts {
     partition.rest();
     cluster.world().invariants().end();
     repaired.forEach(id -> cluster.broker(id).keepDown());
-    repaired.forEach(
-        id ->
-            DamagedStart.repair(
-                cluster, id, id == shorter ? earlier : cluster.broker(id).disk().backup()));
+    repaired.forEach(id ->
+        DamagedStart.repair(
+            cluster, id, id == shorter ? earlier : cluster.broker(id).disk().backup()));
     partition.brokers().forEach(id -> cluster.broker(id).bringUp());
     recover(partition, repaired);
     partition.write(1);
@@ -248,7 +247,7 @@ final class DamageScripts {
   /** Two disks are lost, and the third has damage, which may cost only its own records. */
   private void recoverDamaged(KnownPartition partition) {
     List<Integer> gone = new ArrayList<>(partition.brokers());
-    int survivor = gone.remove(random.below(gone.size()));
+    int survivor = gone.remove(/* index */ random.below(gone.size()));
     emptyCaches(partition);
     Piece lost = partition.pieces(survivor).get(0);
     cluster.world().invariants().end();
@@ -271,14 +270,12 @@ final class DamageScripts {
             "an unsafe recovery brings back all partitions",
             () -> {
               cluster.runFor(RECOVER_PAUSE_MILLIS);
-              var unused =
+              var _ =
                   calls
                       .once(method, request.toBuilder().setValidateOnly(true).build())
-                      .flatMap(
-                          plan ->
-                              calls.once(
-                                  method,
-                                  request.toBuilder().setConfirm(plan.getConfirm()).build()));
+                      .flatMap(plan ->
+                          calls.once(
+                              method, request.toBuilder().setConfirm(plan.getConfirm()).build()));
               return leaderOf(MetadataImage.METADATA_GROUP)
                   .flatMap(metadata -> leaderOf(partition.groupId()));
             });
@@ -299,7 +296,7 @@ final class DamageScripts {
   /** Writes more while one replica is down, and leaves it so. Returns the other brokers. */
   private List<Integer> leaveBehind(KnownPartition partition) {
     List<Integer> up = new ArrayList<>(partition.brokers());
-    cluster.broker(up.remove(random.below(up.size()))).keepDown();
+    cluster.broker(up.remove(/* index */ random.below(up.size()))).keepDown();
     partition.write(BATCHES);
     partition.rest();
     return up;

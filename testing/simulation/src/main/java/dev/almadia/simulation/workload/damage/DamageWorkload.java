@@ -33,28 +33,26 @@ public final class DamageWorkload implements Workload {
     DamageWorkload workload =
         new DamageWorkload(Objects.requireNonNull(cluster), world.newCaller());
     workload.copies.start();
-    return workload.passes(
-            calls ->
-                calls.await(
-                    "coordinators can be created",
-                    () -> workload.cluster.createCoordinators(COORDINATORS, CREATE_MILLIS)))
+    return workload.passes(calls ->
+        calls.await(
+            "coordinators can be created",
+            () -> workload.cluster.createCoordinators(COORDINATORS, CREATE_MILLIS)))
         ? workload
         : null;
   }
 
   @Override
   public boolean settle(List<Integer> healthy) {
-    return passes(
-        calls -> {
-          calls.awaitNone(HEALS, () -> copies.unhealed(healthy));
-          calls.awaitNone(
-              "a rebuilt replica catches up", Convergence.whileUsed(cluster, healthy)::missing);
-        });
+    return passes(calls -> {
+      calls.awaitNone(HEALS, () -> copies.unhealed(healthy));
+      calls.awaitNone(
+          "a rebuilt replica catches up", Convergence.whileUsed(cluster, healthy)::missing);
+    });
   }
 
   @Override
   public void afterVerdict() {
-    boolean unused = passes(calls -> new DamageScripts(cluster, caller, calls, copies).runOne());
+    boolean _ = passes(calls -> new DamageScripts(cluster, caller, calls, copies).runOne());
   }
 
   private boolean passes(Consumer<Calls> steps) {

@@ -53,7 +53,7 @@ final class KnownPartition {
     this.random = random;
     this.calls = calls;
     this.brokers = brokers;
-    var unused = calls.createTopic(TOPIC, List.of(brokers));
+    var _ = calls.createTopic(TOPIC, List.of(brokers));
     this.groupId =
         Objects.requireNonNull(cluster.image().topic(TOPIC)).partitions().get(0).raftGroupId();
     ClusterOptions options = cluster.world().options();
@@ -168,7 +168,7 @@ final class KnownPartition {
 
   /** Has all replicas read all that they store, so that no script waits for the scrub. */
   void verify() {
-    var unused =
+    var _ =
         calls.once(
             TopicServiceGrpc.getVerifyPartitionMethod(),
             VerifyPartitionRequest.newBuilder().setTopic(TOPIC).build());

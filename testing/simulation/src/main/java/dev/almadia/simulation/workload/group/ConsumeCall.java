@@ -56,7 +56,7 @@ public final class ConsumeCall implements ClientResponseObserver<ConsumeRequest,
   }
 
   public void open(ConsumeOpen terms) {
-    var unused = responses.stub().consume(this);
+    var _ = responses.stub().consume(this);
     send(ConsumeRequest.newBuilder().setOpen(terms));
     responses.listen();
   }

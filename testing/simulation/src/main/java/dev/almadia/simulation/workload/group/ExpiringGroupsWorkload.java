@@ -63,7 +63,7 @@ public final class ExpiringGroupsWorkload implements Workload {
   /** See {@link Workload.Kind#start}. It needs simulated brokers. */
   public static Workload start(ClientWorld world, @Nullable SimCluster cluster) {
     var workload = new ExpiringGroupsWorkload(Objects.requireNonNull(cluster), world.newCaller());
-    boolean unused = cluster.createCoordinators(1, WAIT_MILLIS_MAX);
+    boolean _ = cluster.createCoordinators(1, WAIT_MILLIS_MAX);
     cluster.brokers().forEach(broker -> broker.expireGroupsAfter(EXPIRY_MILLIS));
     cluster.brokers().forEach(broker -> broker.keepDownDuring(() -> {}));
     workload.next();
@@ -153,9 +153,8 @@ public final class ExpiringGroupsWorkload implements Workload {
     return brokers.stream()
         .map(id -> cluster.broker(id).running())
         .filter(Objects::nonNull)
-        .map(
-            broker ->
-                broker.coordinatorMachines().machineOf(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP))
+        .map(broker ->
+            broker.coordinatorMachines().machineOf(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP))
         .filter(Objects::nonNull)
         .mapToInt(CoordinatorMachine::groupCount)
         .max()

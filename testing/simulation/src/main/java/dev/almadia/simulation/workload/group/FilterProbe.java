@@ -111,7 +111,7 @@ public final class FilterProbe implements ConsumeCall.Listener {
             .setPartitionCreditBytes(1 << 20)
             .build());
     opened.grant(ConsumeCredit.newBuilder().setRecords(10));
-    var unused = caller.process().afterMillis(PATIENCE_MILLIS, this::leave);
+    var _ = caller.process().afterMillis(PATIENCE_MILLIS, this::leave);
   }
 
   private void leave() {

@@ -45,14 +45,13 @@ public final class FullGroupsWorkload implements Workload {
   /** See {@link Workload.Kind#start}. It needs simulated brokers. */
   public static Workload start(ClientWorld world, @Nullable SimCluster cluster) {
     var workload = new FullGroupsWorkload(Objects.requireNonNull(cluster), world.newCaller());
-    boolean unused = cluster.createCoordinators(1, WAIT_MILLIS_MAX);
+    boolean _ = cluster.createCoordinators(1, WAIT_MILLIS_MAX);
     // A bound counts from the next start, so a broker may find more state than it allows.
     cluster
         .brokers()
-        .forEach(
-            broker ->
-                broker.limitMemory(
-                    Bound.GROUPS, workload.caller.random().between(2L << 10, 20L << 10)));
+        .forEach(broker ->
+            broker.limitMemory(
+                Bound.GROUPS, workload.caller.random().between(2L << 10, 20L << 10)));
     cluster.broker(workload.caller.anyBroker()).keepDownDuring(() -> {});
     workload.next();
     return workload;
@@ -148,9 +147,8 @@ public final class FullGroupsWorkload implements Workload {
     return brokers.stream()
         .map(id -> cluster.broker(id).running())
         .filter(Objects::nonNull)
-        .map(
-            broker ->
-                broker.coordinatorMachines().machineOf(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP))
+        .map(broker ->
+            broker.coordinatorMachines().machineOf(MetadataImage.FIRST_COORDINATOR_RAFT_GROUP))
         .filter(Objects::nonNull)
         .map(CoordinatorMachine::groupCount)
         .distinct()

@@ -109,10 +109,9 @@ public final class GroupDrain {
         response -> answered(questions, response),
         problem -> {
           boolean isNone = problem.is("GROUP_NOT_FOUND");
-          questions.forEach(
-              question ->
-                  question.complete(
-                      read -> isNone ? read.applied(Commit.NONE) : read.failed(problem.outcome())));
+          questions.forEach(question ->
+              question.complete(
+                  read -> isNone ? read.applied(Commit.NONE) : read.failed(problem.outcome())));
           again(problem.toString(), this::ask);
         });
   }
@@ -160,6 +159,6 @@ public final class GroupDrain {
 
   private void again(String problem, Runnable step) {
     lastProblem = problem;
-    var unused = caller.process().afterMillis(caller.random().between(1, PAUSE_MILLIS), step);
+    var _ = caller.process().afterMillis(caller.random().between(1, PAUSE_MILLIS), step);
   }
 }

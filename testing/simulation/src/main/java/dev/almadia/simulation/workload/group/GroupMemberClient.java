@@ -107,7 +107,7 @@ public final class GroupMemberClient implements WorkloadClient, MemberStream.Own
   }
 
   private void openWithin(long millisMax) {
-    var unused = caller.process().afterMillis(caller.random().between(1, millisMax), this::open);
+    var _ = caller.process().afterMillis(caller.random().between(1, millisMax), this::open);
   }
 
   private void open() {
@@ -130,7 +130,7 @@ public final class GroupMemberClient implements WorkloadClient, MemberStream.Own
   private void turnLater(MemberStream stream) {
     if (style.streamMillisMax() > 0) {
       long lastsMillis = caller.random().between(500L, style.streamMillisMax());
-      var unused = caller.process().afterMillis(lastsMillis, () -> turn(stream));
+      var _ = caller.process().afterMillis(lastsMillis, () -> turn(stream));
     }
   }
 

@@ -247,7 +247,7 @@ public final class GroupOperator implements WorkloadClient {
             .build();
     this.<PauseGroupResponse>call(
         "PauseGroup", (stub, out) -> stub.pauseGroup(request, out), done -> {}, problem -> {});
-    var unused =
+    var _ =
         caller
             .process()
             .afterMillis(

@@ -138,7 +138,7 @@ public final class GroupProbe {
       caller.world().responseChecks().broken("G11", rule, text);
       done = true;
     } else {
-      var unused =
+      var _ =
           caller.process().afterMillis(LOOK_MILLIS, () -> look(rule, holds, one, next, untilNanos));
     }
   }
@@ -188,7 +188,7 @@ public final class GroupProbe {
 
     private void work() {
       long millis = RECORD_MILLIS * unanswered.element().getRecords().getChargedRecords();
-      var unused = caller.process().afterMillis(millis, this::answer);
+      var _ = caller.process().afterMillis(millis, this::answer);
     }
 
     private void answer() {

@@ -96,11 +96,10 @@ final class MemberStream implements ConsumeCall.Listener {
       case PARTITION_ERROR -> stuck(message.getPartitionError(), where);
       case DATA_LOSS ->
           find(message.getDataLoss().getPartitionSessionId(), where)
-              .ifPresent(
-                  partition -> {
-                    partition.lost(message.getDataLoss(), where);
-                    commitSoon();
-                  });
+              .ifPresent(partition -> {
+                partition.lost(message.getDataLoss(), where);
+                commitSoon();
+              });
       case SEEKED ->
           find(message.getSeeked().getPartitionSessionId(), where)
               .ifPresent(partition -> partition.seeked(message.getSeeked().getOffset()));
@@ -141,11 +140,10 @@ final class MemberStream implements ConsumeCall.Listener {
 
   private void records(ConsumeRecords message, String where) {
     find(message.getPartitionSessionId(), where)
-        .ifPresent(
-            partition -> {
-              partition.records(message, where);
-              maybeTurn(partition);
-            });
+        .ifPresent(partition -> {
+          partition.records(message, where);
+          maybeTurn(partition);
+        });
     caller.world().counts().addRead("consume", true);
     call.grant(
         ConsumeCredit.newBuilder()
@@ -165,7 +163,7 @@ final class MemberStream implements ConsumeCall.Listener {
         call.seek(partition.sessionId(), Position.newBuilder().setOffset(partition.startOffset()));
       } else {
         call.pause(partition.sessionId(), true);
-        var unused =
+        var _ =
             caller
                 .process()
                 .afterMillis(
@@ -178,7 +176,7 @@ final class MemberStream implements ConsumeCall.Listener {
   private void commitSoon() {
     if (!commitIsDue && !terms.atMostOnce()) {
       commitIsDue = true;
-      var unused =
+      var _ =
           caller
               .process()
               .afterMillis(
@@ -202,7 +200,7 @@ final class MemberStream implements ConsumeCall.Listener {
     if (find(sessionId, where).isEmpty()) {
       return;
     }
-    var unused =
+    var _ =
         caller
             .process()
             .afterMillis(
@@ -236,7 +234,7 @@ final class MemberStream implements ConsumeCall.Listener {
       broken("no group is ahead of its topic", where + problem, message.getPartitionSessionId());
     }
     Position.Builder start = Position.newBuilder().setEarliest(Earliest.getDefaultInstance());
-    var unused =
+    var _ =
         caller
             .process()
             .afterMillis(

@@ -269,11 +269,10 @@ final class ConsumerClient implements WorkloadClient {
         mayPass
             ? null
             : grants.stream()
-                .filter(
-                    other ->
-                        other.partition() == own.partition()
-                            && !other.memberId().equals(own.memberId())
-                            && other.askedNanos() > own.toldNanos())
+                .filter(other ->
+                    other.partition() == own.partition()
+                        && !other.memberId().equals(own.memberId())
+                        && other.askedNanos() > own.toldNanos())
                 .findFirst()
                 .orElse(null);
     send(

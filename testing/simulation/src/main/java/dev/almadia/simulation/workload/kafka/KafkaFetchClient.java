@@ -136,7 +136,7 @@ public final class KafkaFetchClient implements WorkloadClient {
   /** The trim stays open in the history: from now on the records may be gone. */
   private void deleteRecords(PartitionId id, long groupId) {
     long before = Math.max(0, positions.getOrDefault(id, 0L) - caller.random().below(3));
-    var unused =
+    var _ =
         caller
             .world()
             .recorder()
@@ -169,11 +169,10 @@ public final class KafkaFetchClient implements WorkloadClient {
     long next = part.offset() + records.size();
     positions.put(part.id(), next);
     part.begun()
-        .complete(
-            read ->
-                read.answered(
-                    new Read.Answer(
-                        records, next, result.getHighWatermark(), result.getLogStartOffset(), 0)));
+        .complete(read ->
+            read.answered(
+                new Read.Answer(
+                    records, next, result.getHighWatermark(), result.getLogStartOffset(), 0)));
   }
 
   /** Every position was read or acknowledged, so it is never above the end. */

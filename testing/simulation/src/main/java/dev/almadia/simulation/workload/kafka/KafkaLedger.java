@@ -83,7 +83,7 @@ final class KafkaLedger {
 
   /** A member got its part of a leader's assignment, which has this unique name. */
   void assigned(int generation, String plan) {
-    String first = planByGeneration.computeIfAbsent(generation, unused -> plan);
+    String first = planByGeneration.computeIfAbsent(generation, _ -> plan);
     check(
         !plan.isEmpty() && first.equals(plan),
         "a generation has one assignment",

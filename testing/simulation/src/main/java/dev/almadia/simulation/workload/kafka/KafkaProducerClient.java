@@ -152,7 +152,7 @@ public final class KafkaProducerClient implements WorkloadClient {
     }
 
     private void acknowledged(PartitionResult result, String where) {
-      var unused =
+      var _ =
           history.answered(
               List.of(result.toBuilder().setLastSequence(history.lastSequence()).build()), where);
       if (!caller.world().isStopping() && caller.random().chance(0.1)) {

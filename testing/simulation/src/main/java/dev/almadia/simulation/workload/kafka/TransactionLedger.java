@@ -113,12 +113,11 @@ final class TransactionLedger {
               boolean isThere =
                   offset + records.size() <= log.endOffset()
                       && IntStream.range(0, records.size())
-                          .allMatch(
-                              i ->
-                                  log.at(offset + i)
-                                      .record()
-                                      .getValue()
-                                      .equals(records.get(i).getValue()));
+                          .allMatch(i ->
+                              log.at(offset + i)
+                                  .record()
+                                  .getValue()
+                                  .equals(records.get(i).getValue()));
               return isThere
                   ? null
                   : "transaction " + attempt.number + " at " + partition + "/" + offset;
@@ -230,12 +229,11 @@ final class TransactionLedger {
                               .contains(RecordLedger.Fate.COMMITTED);
               boolean isLost =
                   attempts.subList(0, begunBefore).stream()
-                      .anyMatch(
-                          one ->
-                              one.producer.equals(producer)
-                                  && one.holdsOffset
-                                  && one.number > offset
-                                  && isCommitted.test(one));
+                      .anyMatch(one ->
+                          one.producer.equals(producer)
+                              && one.holdsOffset
+                              && one.number > offset
+                              && isCommitted.test(one));
               Attempt setter = offset < 0 ? null : attempts.get((int) offset);
               boolean isWrong =
                   setter != null

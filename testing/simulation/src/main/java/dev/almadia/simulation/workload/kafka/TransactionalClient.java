@@ -265,21 +265,15 @@ final class TransactionalClient {
     int partition = random.below(ledger.groupIds.size());
     List<Record> records =
         IntStream.range(0, random.between(1, 3))
-            .mapToObj(
-                i ->
-                    ledger
-                        .topic
-                        .withSchema(Record.newBuilder())
-                        .setKey(TransactionLedger.anyKey(random))
-                        .setValue(
-                            ByteString.copyFromUtf8(
-                                ledger.topic.prefix()
-                                    + attempt.number
-                                    + ":"
-                                    + batchesLeft
-                                    + "."
-                                    + i))
-                        .build())
+            .mapToObj(i ->
+                ledger
+                    .topic
+                    .withSchema(Record.newBuilder())
+                    .setKey(TransactionLedger.anyKey(random))
+                    .setValue(
+                        ByteString.copyFromUtf8(
+                            ledger.topic.prefix() + attempt.number + ":" + batchesLeft + "." + i))
+                    .build())
             .toList();
     int nextSequence = sequences.merge(partition, records.size(), Integer::sum);
     int sequence = nextSequence - records.size();

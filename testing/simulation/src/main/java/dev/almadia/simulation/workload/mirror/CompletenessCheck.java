@@ -99,15 +99,13 @@ final class CompletenessCheck {
         request.build(),
         2 * CopySite.CALL_MILLIS,
         answer ->
-            read(
-                seen -> {
-                  List<String> topics = named.isEmpty() ? site.source.names() : named;
-                  if (topics.stream()
-                      .allMatch(
-                          topic -> idOf(before, topic) == idOf(site.cluster.image(), topic))) {
-                    judged.accept(judge(answer.getCompleteness(), askedMs, topics, seen));
-                  }
-                }),
+            read(seen -> {
+              List<String> topics = named.isEmpty() ? site.source.names() : named;
+              if (topics.stream()
+                  .allMatch(topic -> idOf(before, topic) == idOf(site.cluster.image(), topic))) {
+                judged.accept(judge(answer.getCompleteness(), askedMs, topics, seen));
+              }
+            }),
         problem -> refusal = problem.toString());
   }
 
@@ -186,21 +184,20 @@ final class CompletenessCheck {
   void checkPromoted(String topic) {
     ModelTopic original = site.source.topic(topic);
     boolean hadStaged = original.hasStaged;
-    read(
-        seen -> {
-          if (original.equals(site.source.topic(topic))) {
-            List<TopicComparison.Difference> differences =
-                new TopicComparison(site, topic, 0).run(seen, code -> true);
-            if (hadStaged || !differences.isEmpty()) {
-              site.world
-                  .responseChecks()
-                  .broken(
-                      "G18",
-                      "a planned promotion lacks nothing",
-                      hadStaged ? topic + " has an open transaction" : differences.get(0).text());
-            }
-          }
-        });
+    read(seen -> {
+      if (original.equals(site.source.topic(topic))) {
+        List<TopicComparison.Difference> differences =
+            new TopicComparison(site, topic, 0).run(seen, code -> true);
+        if (hadStaged || !differences.isEmpty()) {
+          site.world
+              .responseChecks()
+              .broken(
+                  "G18",
+                  "a planned promotion lacks nothing",
+                  hadStaged ? topic + " has an open transaction" : differences.get(0).text());
+        }
+      }
+    });
   }
 
   /** Goes on only if all calls are answered. */

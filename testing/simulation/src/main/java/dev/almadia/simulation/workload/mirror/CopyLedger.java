@@ -168,10 +168,9 @@ final class CopyLedger {
     Map<Long, Record> got = new HashMap<>();
     answer
         .getBatchesList()
-        .forEach(
-            batch ->
-                RecordLedger.recordsOf(StoredBatches.read(batch.toByteArray()))
-                    .forEach(one -> got.put(one.offset(), one.record())));
+        .forEach(batch ->
+            RecordLedger.recordsOf(StoredBatches.read(batch.toByteArray()))
+                .forEach(one -> got.put(one.offset(), one.record())));
     for (long offset = fromOffset;
         offset < Math.min(answer.getNextOffset(), records.endOffset());
         offset++) {

@@ -84,11 +84,10 @@ public final class FailoverWorkload implements Workload {
     site.cluster
         .world()
         .invariants()
-        .onCommit(
-            (raftGroupId, entry) -> {
-              removals.committed(raftGroupId);
-              checkSettings();
-            });
+        .onCommit((raftGroupId, entry) -> {
+          removals.committed(raftGroupId);
+          checkSettings();
+        });
     if (!site.begin(mirror())) {
       return null;
     }
@@ -217,11 +216,10 @@ public final class FailoverWorkload implements Workload {
 
   private boolean allLogs(Predicate<CopyLedger> holds) {
     return source.names().stream()
-        .allMatch(
-            name ->
-                site.cluster.image().topic(name) != null
-                    && site.copiesOf(name).stream().filter(holds).count()
-                        == site.topic(name).partitions().size());
+        .allMatch(name ->
+            site.cluster.image().topic(name) != null
+                && site.copiesOf(name).stream().filter(holds).count()
+                    == site.topic(name).partitions().size());
   }
 
   /** A planned promotion gets one try, and may meet an open transaction of either kind. */
@@ -322,10 +320,9 @@ public final class FailoverWorkload implements Workload {
     if (isDue()) {
       source.topics.values().stream()
           .filter(ModelTopic::isCompacted)
-          .forEach(
-              topic ->
-                  topic.logs.forEach(
-                      log -> log.removeTombstones(2 * topic.config.getCompactionDeletesMs())));
+          .forEach(topic ->
+              topic.logs.forEach(
+                  log -> log.removeTombstones(2 * topic.config.getCompactionDeletesMs())));
       returns++;
       hasTriedAdoption = false;
       completeness = new CompletenessCheck(site, mirror());

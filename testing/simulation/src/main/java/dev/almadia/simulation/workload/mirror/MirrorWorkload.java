@@ -178,9 +178,8 @@ public final class MirrorWorkload implements Workload {
           for (CommittedOffset offset : answer.getOffsetsList()) {
             CopyLedger copy =
                 site.copies().stream()
-                    .filter(
-                        one ->
-                            one.partition == 0 && one.topic.equals(offset.getSource().getTopic()))
+                    .filter(one ->
+                        one.partition == 0 && one.topic.equals(offset.getSource().getTopic()))
                     .findAny()
                     .orElseThrow();
             boolean isOwn = offset.getNote().equals(CopySite.OWN_NOTE);
@@ -261,11 +260,10 @@ public final class MirrorWorkload implements Workload {
     boolean canGrow = site.canPlace(topic.replicationFactor());
     return known.size() == (canGrow ? logs.size() : topic.partitions().size())
         && known.stream()
-            .allMatch(
-                copy ->
-                    copy.state.getDiverged()
-                        || (copy.state.getCopiedOffset() == copy.source.end()
-                            && copy.log.startOffset() == copy.source.start))
+            .allMatch(copy ->
+                copy.state.getDiverged()
+                    || (copy.state.getCopiedOffset() == copy.source.end()
+                        && copy.log.startOffset() == copy.source.start))
         && (logs.get(0).wasTruncated
             || Objects.equals(
                 followed.get(topic.name()),

@@ -77,22 +77,20 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
         0,
         () -> {
           SortedMap<String, SourceTopic> topics = new TreeMap<>();
-          model.topics.forEach(
-              (name, topic) -> {
-                List<SourcePartition> partitions = new ArrayList<>();
-                topic.logs.forEach(
-                    log ->
-                        partitions.add(
-                            new SourcePartition(
-                                name,
-                                topic.id,
-                                partitions.size(),
-                                "source-" + log.epoch % SOURCE_BROKERS,
-                                log.epoch)));
-                if (names == null || names.contains(name)) {
-                  topics.put(name, new SourceTopic(name, topic.id, partitions));
-                }
-              });
+          model.topics.forEach((name, topic) -> {
+            List<SourcePartition> partitions = new ArrayList<>();
+            topic.logs.forEach(log ->
+                partitions.add(
+                    new SourcePartition(
+                        name,
+                        topic.id,
+                        partitions.size(),
+                        "source-" + log.epoch % SOURCE_BROKERS,
+                        log.epoch)));
+            if (names == null || names.contains(name)) {
+              topics.put(name, new SourceTopic(name, topic.id, partitions));
+            }
+          });
           return new Description("source", topics);
         });
   }
@@ -114,11 +112,10 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
         waitMs,
         () ->
             reads.stream()
-                .map(
-                    read ->
-                        led(read.partition())
-                            .map(log -> log.fetch(read.offset(), model.outages + "/" + log.epoch))
-                            .orElse(moved))
+                .map(read ->
+                    led(read.partition())
+                        .map(log -> log.fetch(read.offset(), model.outages + "/" + log.epoch))
+                        .orElse(moved))
                 .toList());
   }
 
@@ -254,13 +251,12 @@ record ModelSource(SourceModel model, SimProcess broker) implements MirrorSource
       var open = ListTransactionsResponse.newBuilder();
       model.names().stream()
           .filter(name -> model.topic(name).hasStaged)
-          .forEach(
-              name ->
-                  open.addTransactionsBuilder()
-                      .setTransactionId(name)
-                      .addStagedBuilder()
-                      .getSourceBuilder()
-                      .setTopic(name));
+          .forEach(name ->
+              open.addTransactionsBuilder()
+                  .setTransactionId(name)
+                  .addStagedBuilder()
+                  .getSourceBuilder()
+                  .setTopic(name));
       return open.build();
     }
     return Empty.getDefaultInstance();

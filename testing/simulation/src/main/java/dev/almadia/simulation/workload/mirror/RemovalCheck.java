@@ -44,15 +44,14 @@ final class RemovalCheck {
       LongStream.range(Math.max(before, copy.source.start), start)
           .filter(copy.log.records()::isReadable)
           .max()
-          .ifPresent(
-              offset ->
-                  copy.demand(
-                      !wouldKeep(copy, offset),
-                      RULE,
-                      "offset "
-                          + offset
-                          + " is gone, with "
-                          + SourceSettings.shown(copy.original.config, MirrorSource.Kind.ALMADIA)));
+          .ifPresent(offset ->
+              copy.demand(
+                  !wouldKeep(copy, offset),
+                  RULE,
+                  "offset "
+                      + offset
+                      + " is gone, with "
+                      + SourceSettings.shown(copy.original.config, MirrorSource.Kind.ALMADIA)));
     }
   }
 

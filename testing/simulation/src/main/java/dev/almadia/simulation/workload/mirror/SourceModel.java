@@ -130,7 +130,7 @@ final class SourceModel {
     } else if (losesRecords && !topic.isCompacted() && random.chance(0.015)) {
       SourceLog log = random.pick(topic.logs);
       log.truncate();
-      IntStream.range(0, random.below(12)).forEach(unused -> log.write());
+      IntStream.range(0, random.below(12)).forEach(_ -> log.write());
     } else if (topic.logs.size() < PARTITIONS_MAX && random.chance(0.01)) {
       grow(topic);
     } else if (random.chance(0.01)) {

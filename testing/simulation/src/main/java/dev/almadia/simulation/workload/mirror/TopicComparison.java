@@ -110,11 +110,10 @@ final class TopicComparison {
     for (SourceRegistry.Registered there : site.source.registry.versions) {
       if (there.subject().equals(SourceRegistry.subjectOf(name))
           && here.stream()
-              .noneMatch(
-                  one ->
-                      one.getSubject().equals(there.subject())
-                          && one.getSchema().getId() == there.id()
-                          && one.getSchema().getText().equals(there.text()))) {
+              .noneMatch(one ->
+                  one.getSubject().equals(there.subject())
+                      && one.getSchema().getId() == there.id()
+                      && one.getSchema().getText().equals(there.text()))) {
         add("lacks schema " + there.id(), there.timeMs(), false);
       }
     }
@@ -187,11 +186,10 @@ final class TopicComparison {
           copy.state.getDiverged());
     }
     LongStream.range(Math.max(source.start, copy.copiedStart), end)
-        .filter(
-            offset ->
-                !equal.contains(offset)
-                    && !records.isRemoved(offset)
-                    && !SourceLog.isFiller(records.at(offset).record()))
+        .filter(offset ->
+            !equal.contains(offset)
+                && !records.isRemoved(offset)
+                && !SourceLog.isFiller(records.at(offset).record()))
         .findFirst()
         .ifPresent(offset -> add("has another history at offset " + offset + where, NEVER, true));
   }

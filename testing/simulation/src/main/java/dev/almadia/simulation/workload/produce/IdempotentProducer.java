@@ -50,7 +50,7 @@ final class IdempotentProducer {
 
   SequenceTracker numbering(KnownTopic topic) {
     return numberings.computeIfAbsent(
-        topic.topicId(), unused -> new SequenceTracker(caller, topic, id, choice));
+        topic.topicId(), _ -> new SequenceTracker(caller, topic, id, choice));
   }
 
   InFlightBatch newBatch(SequenceTracker numbering) {

@@ -317,24 +317,23 @@ public final class InFlightBatch implements ClientBatch {
    * @param lastSequences of the producer, by partition
    */
   void settled(SortedMap<Integer, Long> lastSequences, String where) {
-    parts.forEach(
-        (number, part) -> {
-          long last = lastSequences.getOrDefault(number, 0L);
-          long before = part.lastSequence - (part.values.size() - 1);
-          if (part.done) {
-            return;
-          }
-          if (last >= part.lastSequence) {
-            complete(part, sent -> sent.applied(Produce.NO_OFFSET), Outcome.APPLIED);
-          } else if (last >= before && plan.choice() == Choice.NAMED) {
-            world
-                .responseChecks()
-                .broken("G2", "a part is there as a whole", where + ": " + last + " of " + this);
-          } else {
-            part.copiesMax = 0;
-            part.reason = "PRODUCER_FENCED";
-          }
-        });
+    parts.forEach((number, part) -> {
+      long last = lastSequences.getOrDefault(number, 0L);
+      long before = part.lastSequence - (part.values.size() - 1);
+      if (part.done) {
+        return;
+      }
+      if (last >= part.lastSequence) {
+        complete(part, sent -> sent.applied(Produce.NO_OFFSET), Outcome.APPLIED);
+      } else if (last >= before && plan.choice() == Choice.NAMED) {
+        world
+            .responseChecks()
+            .broken("G2", "a part is there as a whole", where + ": " + last + " of " + this);
+      } else {
+        part.copiesMax = 0;
+        part.reason = "PRODUCER_FENCED";
+      }
+    });
     if (isDone()) {
       close();
     }

@@ -76,15 +76,14 @@ public final class PrunedProducersWorkload implements Workload {
     }
 
     void reopenThenDelete(OpenProducerResponse listed) {
-      open(
-          again -> {
-            if (again.getTopicId() == listed.getTopicId()) {
-              deleteIfUnchanged(listed, () -> {});
-              List<Long> epochs =
-                  again.getPositionsList().stream().map(one -> again.getProducerEpoch()).toList();
-              expectLater(again, epochs, "a name that was opened after the listing stays");
-            }
-          });
+      open(again -> {
+        if (again.getTopicId() == listed.getTopicId()) {
+          deleteIfUnchanged(listed, () -> {});
+          List<Long> epochs =
+              again.getPositionsList().stream().map(one -> again.getProducerEpoch()).toList();
+          expectLater(again, epochs, "a name that was opened after the listing stays");
+        }
+      });
     }
 
     private void deleteIfUnchanged(OpenProducerResponse listed, Runnable deleted) {

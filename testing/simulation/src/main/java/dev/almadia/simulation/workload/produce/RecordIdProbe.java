@@ -95,26 +95,24 @@ public final class RecordIdProbe {
   }
 
   private void sendAgain(PartitionResult first) {
-    send(
-        second -> {
-          boolean isKnown =
-              second.getOutcome() == WriteOutcome.WRITE_OUTCOME_DUPLICATE
-                  && second.getFirstOffset() == first.getFirstOffset();
-          if (!isKnown) {
-            judge("an id is known while its window lasts", first, second);
-          }
-          var unused = caller.process().afterMillis(OVER_MILLIS, () -> sendLater(first));
-        });
+    send(second -> {
+      boolean isKnown =
+          second.getOutcome() == WriteOutcome.WRITE_OUTCOME_DUPLICATE
+              && second.getFirstOffset() == first.getFirstOffset();
+      if (!isKnown) {
+        judge("an id is known while its window lasts", first, second);
+      }
+      var _ = caller.process().afterMillis(OVER_MILLIS, () -> sendLater(first));
+    });
   }
 
   private void sendLater(PartitionResult first) {
-    send(
-        third -> {
-          if (third.getOutcome() != WriteOutcome.WRITE_OUTCOME_APPLIED) {
-            judge("an id is free when its window is over", first, third);
-          }
-          done = true;
-        });
+    send(third -> {
+      if (third.getOutcome() != WriteOutcome.WRITE_OUTCOME_APPLIED) {
+        judge("an id is free when its window is over", first, third);
+      }
+      done = true;
+    });
   }
 
   private void judge(String rule, PartitionResult first, PartitionResult later) {

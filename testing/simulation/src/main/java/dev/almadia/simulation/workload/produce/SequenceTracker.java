@@ -193,22 +193,20 @@ final class SequenceTracker {
     if (newEpoch <= epoch) {
       broken("an opening raises the epoch", where + ": " + newEpoch + " after " + epoch);
     }
-    acknowledged.forEach(
-        (partition, sequence) -> {
-          if (last.getOrDefault(partition, 0L) < sequence) {
-            broken(
-                "an opening tells what was acknowledged",
-                where + ": " + last.get(partition) + " instead of " + sequence + ", " + partition);
-          }
-        });
-    last.forEach(
-        (partition, sequence) -> {
-          if (sequence > sent.getOrDefault(partition, 0L)) {
-            broken(
-                "an opening tells only what was sent",
-                where + ": " + sequence + " instead of " + sent.get(partition) + ", " + partition);
-          }
-        });
+    acknowledged.forEach((partition, sequence) -> {
+      if (last.getOrDefault(partition, 0L) < sequence) {
+        broken(
+            "an opening tells what was acknowledged",
+            where + ": " + last.get(partition) + " instead of " + sequence + ", " + partition);
+      }
+    });
+    last.forEach((partition, sequence) -> {
+      if (sequence > sent.getOrDefault(partition, 0L)) {
+        broken(
+            "an opening tells only what was sent",
+            where + ": " + sequence + " instead of " + sent.get(partition) + ", " + partition);
+      }
+    });
   }
 
   /** Sequences are not judged on buffered topics, which may lose acknowledged records. */

@@ -52,11 +52,10 @@ record QueueLeftovers(SimCluster cluster, String topic, int groups) {
     }
     return LongStream.rangeClosed(log.firstIndex(), log.lastIndex())
             .mapToObj(log::entry)
-            .mapToLong(
-                entry ->
-                    entry.kind() == EntryKind.CONTROL
-                        ? entry.payload().length
-                        : -entry.payload().length)
+            .mapToLong(entry ->
+                entry.kind() == EntryKind.CONTROL
+                    ? entry.payload().length
+                    : -entry.payload().length)
             .sum()
         - cluster.world().options().segments().bytes();
   }

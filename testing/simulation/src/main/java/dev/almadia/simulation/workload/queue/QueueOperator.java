@@ -204,8 +204,7 @@ final class QueueOperator {
   }
 
   private void trim(PartitionId partition, long offset) {
-    var unused =
-        world.recorder.begin(caller.client(), 0, call -> Admin.trim(call, partition, offset));
+    var _ = world.recorder.begin(caller.client(), 0, call -> Admin.trim(call, partition, offset));
     call(
         TopicServiceGrpc.getTrimPartitionMethod(),
         TrimPartitionRequest.newBuilder()
@@ -292,9 +291,8 @@ final class QueueOperator {
     // Figures do not say which reset they follow.
     List<Recorder.Begun<QueueCall>> begun =
         IntStream.range(0, group.isReset() && !isLast ? 0 : world.jobs.partitions())
-            .mapToObj(
-                partition ->
-                    world.begin(caller, queueOf(group, partition), partition, Figures.NONE))
+            .mapToObj(partition ->
+                world.begin(caller, queueOf(group, partition), partition, Figures.NONE))
             .toList();
     world.call(
         caller,

@@ -255,9 +255,8 @@ public final class QueueWorkload implements Workload {
 
   private boolean drains() {
     return world.groups.stream()
-        .allMatch(
-            group ->
-                repeat("G16", "a healed queue drains", ended -> operator.inspect(group, ended)));
+        .allMatch(group ->
+            repeat("G16", "a healed queue drains", ended -> operator.inspect(group, ended)));
   }
 
   /**
@@ -375,12 +374,10 @@ public final class QueueWorkload implements Workload {
   }
 
   private void repeat(Consumer<Consumer<Boolean>> attempt, Runnable done) {
-    attempt.accept(
-        isDone ->
-            caller
-                .process()
-                .afterMillis(
-                    isDone ? 0 : POLL_MILLIS, isDone ? done : () -> repeat(attempt, done)));
+    attempt.accept(isDone ->
+        caller
+            .process()
+            .afterMillis(isDone ? 0 : POLL_MILLIS, isDone ? done : () -> repeat(attempt, done)));
   }
 
   private boolean await(String guarantee, String rule, long millisMax, BooleanSupplier holds) {

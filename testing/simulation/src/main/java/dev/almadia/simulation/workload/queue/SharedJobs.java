@@ -99,7 +99,7 @@ final class SharedJobs {
     }
     for (PartitionImage image : topic.image().partitions()) {
       int number = image.partition();
-      var unused =
+      var _ =
           recorder.begin(
               caller.client(),
               0,

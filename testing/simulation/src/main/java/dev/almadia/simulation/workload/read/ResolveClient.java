@@ -168,9 +168,8 @@ public final class ResolveClient implements WorkloadClient {
       boolean counts = !failed && topic.isOnlyOne();
       begun
           .get(i)
-          .complete(
-              asked ->
-                  counts ? asked.answered(offset.getOffset(), offset.getLogStartOffset()) : asked);
+          .complete(asked ->
+              counts ? asked.answered(offset.getOffset(), offset.getLogStartOffset()) : asked);
       caller.world().counts().addRead("resolve", !failed);
     }
   }

@@ -223,10 +223,9 @@ public final class SubscribeClient implements WorkloadClient, SubscribeCall.List
       return;
     }
     long requested = reading.nextOffset >= 0 ? Read.ON : start;
-    begun.complete(
-        read ->
-            new Read(read.call(), read.partition(), read.kind(), requested, Read.Answer.FAILED)
-                .answered(answer));
+    begun.complete(read ->
+        new Read(read.call(), read.partition(), read.kind(), requested, Read.Answer.FAILED)
+            .answered(answer));
     reading.nextOffset = answer.nextOffset();
     if (!answer.records().isEmpty()) {
       caller.world().counts().addRead("subscribe", true);

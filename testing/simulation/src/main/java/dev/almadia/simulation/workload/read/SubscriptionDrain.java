@@ -119,11 +119,9 @@ public final class SubscriptionDrain implements SubscribeCall.Listener {
     }
     List<Seen> records = Records.seen(message.getBatchesList(), reading.nextOffset);
     reading.nextOffset = message.getNextOffset();
-    reading.begun.complete(
-        read ->
-            read.answered(
-                new Read.Answer(
-                    records, message.getNextOffset(), message.getHighWatermark(), -1, 0)));
+    reading.begun.complete(read ->
+        read.answered(
+            new Read.Answer(records, message.getNextOffset(), message.getHighWatermark(), -1, 0)));
     reading.begun = begin(from, message.getPartition());
   }
 
@@ -136,9 +134,8 @@ public final class SubscriptionDrain implements SubscribeCall.Listener {
       reading.done = true;
       Read.Answer end =
           new Read.Answer(List.of(), message.getNextOffset(), message.getHighWatermark(), -1, 0);
-      reading.begun.complete(
-          read ->
-              Read.begun(read.call(), read.partition(), Read.Kind.DRAIN, Read.ON).answered(end));
+      reading.begun.complete(read ->
+          Read.begun(read.call(), read.partition(), Read.Kind.DRAIN, Read.ON).answered(end));
     }
   }
 

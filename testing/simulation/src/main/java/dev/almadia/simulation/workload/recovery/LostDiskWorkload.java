@@ -91,7 +91,7 @@ public final class LostDiskWorkload implements Workload {
     for (int left = random.pick(List.of(1, 1, all.size() / 2 + 1, all.size() / 2 + 1));
         left > 0;
         left--) {
-      lost.add(survivors.remove(random.below(survivors.size())));
+      lost.add(survivors.remove(/* index */ random.below(survivors.size())));
     }
     cluster.world().invariants().end();
     TopicImage forgotten = random.chance(0.5) ? createWithout(survivors, lost) : null;
@@ -156,7 +156,7 @@ public final class LostDiskWorkload implements Workload {
   /** The survivors crash during a recovery, and forget what they have heard. */
   private void breakOff(List<Integer> lost, List<Integer> survivors) {
     UnsafeRecoverRequest confirmed = calls.until("a recovery can be planned", () -> plan(lost));
-    var unused = calls.send(ClusterServiceGrpc.getUnsafeRecoverMethod(), confirmed);
+    var _ = calls.send(ClusterServiceGrpc.getUnsafeRecoverMethod(), confirmed);
     cluster.runFor(random.between(0, random.pick(List.of(20, 200, 2_000))));
     survivors.forEach(id -> cluster.broker(id).kill(false));
     survivors.forEach(id -> cluster.broker(id).start());
@@ -171,7 +171,7 @@ public final class LostDiskWorkload implements Workload {
     List<Integer> named = new ArrayList<>(lost);
     named.removeIf(id -> cluster.broker(id).isUp() && !isWaiting(id) && random.chance(0.3));
     if (!named.isEmpty()) {
-      var unused =
+      var _ =
           plan(named)
               .flatMap(request -> calls.once(ClusterServiceGrpc.getUnsafeRecoverMethod(), request));
     }
@@ -203,15 +203,13 @@ public final class LostDiskWorkload implements Workload {
         .once(
             ClusterServiceGrpc.getUnsafeRecoverMethod(),
             request.toBuilder().setValidateOnly(true).build())
-        .map(
-            plan -> {
-              knowsCommits &=
-                  plan.getPartitionsList().stream()
-                      .noneMatch(
-                          one ->
-                              one.getTopic().equals(TopicNames.GROUPS)
-                                  && one.getAction() == RecoverAction.RECOVER_ACTION_START_EMPTY);
-              return request.toBuilder().setConfirm(plan.getConfirm()).build();
-            });
+        .map(plan -> {
+          knowsCommits &=
+              plan.getPartitionsList().stream()
+                  .noneMatch(one ->
+                      one.getTopic().equals(TopicNames.GROUPS)
+                          && one.getAction() == RecoverAction.RECOVER_ACTION_START_EMPTY);
+          return request.toBuilder().setConfirm(plan.getConfirm()).build();
+        });
   }
 }

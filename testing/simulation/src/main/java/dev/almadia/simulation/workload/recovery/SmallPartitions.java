@@ -55,7 +55,7 @@ final class SmallPartitions {
       for (int first = 0; first < all.size(); first++) {
         places.add(List.of(all.get(first), all.get((first + 1) % all.size())).subList(0, replicas));
       }
-      var unused = calls.createTopic(topic, places);
+      var _ = calls.createTopic(topic, places);
       for (int partition = 0; partition < places.size(); partition++) {
         fill(topic, partition, places.get(partition));
       }

@@ -58,7 +58,7 @@ final class BackupAges {
 
   /** Called several times a second. */
   void check() {
-    long unused = committed.ageMillis(0, records.endOffset(), backup.nowMillis());
+    long _ = committed.ageMillis(0, records.endOffset(), backup.nowMillis());
     for (SimBroker broker : backup.cluster.brokers()) {
       PartitionSegments replica = Backup.replica(broker, groupId);
       RunningBroker running = broker.running();

@@ -133,13 +133,12 @@ final class LastCopies implements SimBucket.Watcher {
     long resumedMillis = TimeUnit.NANOSECONDS.toMillis(deleting.resumedNanos());
     long windowMillis = retryMillis + lookMillis.getOrDefault(new Seen(deleting.id(), key), 0L);
     return cluster.brokers().stream()
-        .anyMatch(
-            reader -> {
-              Long seenMillis = wholeMillis.get(new Seen(reader.id(), key));
-              return seenMillis != null
-                  && backup.nowMillis() - Math.max(seenMillis, resumedMillis)
-                      <= windowMillis + (reader.id() == deleting.id() ? 0 : CALL_MILLIS);
-            });
+        .anyMatch(reader -> {
+          Long seenMillis = wholeMillis.get(new Seen(reader.id(), key));
+          return seenMillis != null
+              && backup.nowMillis() - Math.max(seenMillis, resumedMillis)
+                  <= windowMillis + (reader.id() == deleting.id() ? 0 : CALL_MILLIS);
+        });
   }
 
   @Override

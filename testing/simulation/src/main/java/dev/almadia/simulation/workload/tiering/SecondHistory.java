@@ -166,14 +166,13 @@ final class SecondHistory {
   /** The folders of such manifests, what they read elsewhere, and the catalogs that prove it. */
   private List<String> foreignKeys(List<String> stored, Map<Long, SegmentList> manifests) {
     Set<String> prefixes = new TreeSet<>();
-    manifests.forEach(
-        (groupId, manifest) -> {
-          prefixes.add(backup.keys.folder(groupId));
-          manifest.segments().forEach(one -> prefixes.add(backup.keys.objectOf(groupId, one)));
-          if (cluster.image().partitionOf(groupId) == null) {
-            prefixes.add(backup.keys.catalogs());
-          }
-        });
+    manifests.forEach((groupId, manifest) -> {
+      prefixes.add(backup.keys.folder(groupId));
+      manifest.segments().forEach(one -> prefixes.add(backup.keys.objectOf(groupId, one)));
+      if (cluster.image().partitionOf(groupId) == null) {
+        prefixes.add(backup.keys.catalogs());
+      }
+    });
     return stored.stream().filter(key -> prefixes.stream().anyMatch(key::startsWith)).toList();
   }
 
@@ -232,12 +231,11 @@ final class SecondHistory {
                   .filter(placed -> lacksSource(placed, stored))
                   .map(placed -> placed.topic().name())
                   .findFirst();
-          stuck.ifPresent(
-              topic ->
-                  send(
-                      operator,
-                      TopicServiceGrpc.getDeleteTopicMethod(),
-                      DeleteTopicRequest.newBuilder().setTopic(topic).build()));
+          stuck.ifPresent(topic ->
+              send(
+                  operator,
+                  TopicServiceGrpc.getDeleteTopicMethod(),
+                  DeleteTopicRequest.newBuilder().setTopic(topic).build()));
           return stuck;
         });
   }
@@ -271,13 +269,12 @@ final class SecondHistory {
   private Optional<String> unsaved() {
     return backup.groups().stream()
         .filter(groupId -> !backup.list(groupId).isEmpty())
-        .filter(
-            groupId -> {
-              SegmentList list = backup.list(groupId);
-              return list.uploadedCount() < list.segments().size()
-                  || (list.version() > versions.getOrDefault(groupId, 0L) + CHANGES_UNSEEN
-                      && backup.savedEnd(groupId) < list.endOffset());
-            })
+        .filter(groupId -> {
+          SegmentList list = backup.list(groupId);
+          return list.uploadedCount() < list.segments().size()
+              || (list.version() > versions.getOrDefault(groupId, 0L) + CHANGES_UNSEEN
+                  && backup.savedEnd(groupId) < list.endOffset());
+        })
         .map(groupId -> "group " + groupId)
         .findFirst();
   }

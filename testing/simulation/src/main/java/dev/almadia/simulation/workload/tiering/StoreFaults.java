@@ -101,10 +101,9 @@ final class StoreFaults {
   private void harmManifest() {
     boolean isRestoring =
         cluster.image().partitionsByRaftGroup().values().stream()
-            .anyMatch(
-                placed ->
-                    TopicTiering.adopts(placed.topic().config(), placed.partition().partition())
-                        && !backup.isAdopted(placed.partition().raftGroupId()));
+            .anyMatch(placed ->
+                TopicTiering.adopts(placed.topic().config(), placed.partition().partition())
+                    && !backup.isAdopted(placed.partition().raftGroupId()));
     if (!isRestoring) {
       String manifest = backup.newestIn(backup.keys.manifests(random.pick(backup.groups())));
       List<String> pages = backup.pagesOf(manifest);
@@ -164,10 +163,9 @@ final class StoreFaults {
   private boolean isWhole() {
     return cluster.image().brokers().keySet().stream()
         .map(id -> cluster.broker(id).running())
-        .allMatch(
-            running ->
-                running != null
-                    && cluster.image().brokers().keySet().stream()
-                        .allMatch(id -> id == running.brokerId() || running.isReachable(id)));
+        .allMatch(running ->
+            running != null
+                && cluster.image().brokers().keySet().stream()
+                    .allMatch(id -> id == running.brokerId() || running.isReachable(id)));
   }
 }

@@ -266,10 +266,9 @@ final class ClientTransaction {
       PartitionId partition = part.partition();
       ReleasedRecords told =
           records.stream()
-              .filter(
-                  one ->
-                      one.getTopic().equals(partition.topic())
-                          && one.getPartition() == partition.partition())
+              .filter(one ->
+                  one.getTopic().equals(partition.topic())
+                      && one.getPartition() == partition.partition())
               .findFirst()
               .orElse(null);
       if (told != null) {

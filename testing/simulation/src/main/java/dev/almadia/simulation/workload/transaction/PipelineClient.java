@@ -144,19 +144,18 @@ final class PipelineClient {
     private void process(ByteString with) {
       ClientTransaction transaction = new ClientTransaction(caller, "pipeline", with);
       ConsumeCommit.Builder commit = ConsumeCommit.newBuilder().setTransaction(with);
-      unprocessed.replaceAll(
-          (session, step) -> {
-            if (step.fromOffset() == step.toOffset()) {
-              return step;
-            }
-            long to =
-                random.chance(0.5)
-                    ? step.toOffset()
-                    : random.between(step.fromOffset() + 1, step.toOffset());
-            transaction.covers(new Step(step.source(), step.fromOffset(), to));
-            commit.addOffsetsBuilder().setPartitionSessionId(session).setNextOffset(to);
-            return new Step(step.source(), to, step.toOffset());
-          });
+      unprocessed.replaceAll((session, step) -> {
+        if (step.fromOffset() == step.toOffset()) {
+          return step;
+        }
+        long to =
+            random.chance(0.5)
+                ? step.toOffset()
+                : random.between(step.fromOffset() + 1, step.toOffset());
+        transaction.covers(new Step(step.source(), step.fromOffset(), to));
+        commit.addOffsetsBuilder().setPartitionSessionId(session).setNextOffset(to);
+        return new Step(step.source(), to, step.toOffset());
+      });
       if (commit.getOffsetsCount() == 0) {
         pause();
         return;

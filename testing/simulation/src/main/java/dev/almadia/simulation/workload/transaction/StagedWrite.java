@@ -154,7 +154,7 @@ final class StagedWrite {
     Map<PartitionId, List<Value>> parts = new TreeMap<>();
     for (StagedWrite write : writes) {
       write.values.forEach(
-          (value, target) -> parts.computeIfAbsent(target, unused -> new ArrayList<>()).add(value));
+          (value, target) -> parts.computeIfAbsent(target, _ -> new ArrayList<>()).add(value));
     }
     return parts.entrySet().stream()
         .map(part -> new Transaction.Part(part.getKey(), part.getValue()))

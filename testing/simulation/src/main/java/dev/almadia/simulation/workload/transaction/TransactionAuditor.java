@@ -69,7 +69,7 @@ final class TransactionAuditor {
 
   void trim(PartitionId partition, long beforeOffset, Runnable done, Runnable failed) {
     // It stays open in the history: from now on these records may be gone.
-    var unused = caller.record(call -> Admin.trim(call, partition, beforeOffset));
+    var _ = caller.record(call -> Admin.trim(call, partition, beforeOffset));
     caller.call(
         TopicServiceGrpc.getTrimPartitionMethod(),
         TrimPartitionRequest.newBuilder()

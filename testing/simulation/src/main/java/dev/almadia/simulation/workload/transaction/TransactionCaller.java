@@ -191,11 +191,8 @@ final class TransactionCaller {
     LongConsumer found =
         offset -> {
           // The offsets of a deleted topic are deleted too.
-          begun.complete(
-              read ->
-                  topic.isOpen()
-                      ? read.resumed(0, List.of(new Step(source, offset, offset)))
-                      : read);
+          begun.complete(read ->
+              topic.isOpen() ? read.resumed(0, List.of(new Step(source, offset, offset))) : read);
           got.accept(offset);
         };
     call(
@@ -227,10 +224,8 @@ final class TransactionCaller {
       Runnable failed) {
     Value value = maker.next(topic);
     Recorder.Begun<Produce> begun =
-        record(
-            call ->
-                Produce.begun(
-                    call, topic.partition(partition), List.of(value), Produce.Sending.ONCE));
+        record(call ->
+            Produce.begun(call, topic.partition(partition), List.of(value), Produce.Sending.ONCE));
     ProduceRequest.Builder request =
         ProduceRequest.newBuilder().setTopic(topic.name()).setPartition(partition);
     request
@@ -242,11 +237,10 @@ final class TransactionCaller {
         request.build(),
         answer -> {
           PartitionResult result = answer.getResults(0);
-          begun.complete(
-              sent ->
-                  result.getOutcome() == WriteOutcome.WRITE_OUTCOME_APPLIED
-                      ? sent.applied(result.getFirstOffset())
-                      : sent);
+          begun.complete(sent ->
+              result.getOutcome() == WriteOutcome.WRITE_OUTCOME_APPLIED
+                  ? sent.applied(result.getFirstOffset())
+                  : sent);
           got.accept(result);
         },
         problem -> failed.run());

@@ -175,9 +175,8 @@ final class TransactionClient {
         begun -> {
           epoch = begun.getProducerEpoch();
           position = begun.getNote().isEmpty() ? 0 : Long.parseLong(begun.getNote());
-          takeover.complete(
-              call ->
-                  call.resumed(epoch, List.of(new Step(Transaction.OUTSIDE, position, position))));
+          takeover.complete(call ->
+              call.resumed(epoch, List.of(new Step(Transaction.OUTSIDE, position, position))));
           importNext(transaction(begun.getTransaction()));
         },
         this::failed);
@@ -196,15 +195,14 @@ final class TransactionClient {
     KnownTopic topic = caller.shared().input();
     Map<PartitionId, Long> committed = new TreeMap<>();
     Countdown reads =
-        new Countdown(
-            () ->
-                begin(
-                    BeginTransactionRequest.newBuilder().setGroup(caller.shared().copiers),
-                    transaction -> {
-                      committed.forEach((source, from) -> advance(transaction, source, from));
-                      fill(transaction);
-                      send(transaction);
-                    }));
+        new Countdown(() ->
+            begin(
+                BeginTransactionRequest.newBuilder().setGroup(caller.shared().copiers),
+                transaction -> {
+                  committed.forEach((source, from) -> advance(transaction, source, from));
+                  fill(transaction);
+                  send(transaction);
+                }));
     for (int partition = 0; partition < topic.partitions(); partition++) {
       PartitionId source = topic.partition(partition);
       if (random.chance(0.7)) {
@@ -303,14 +301,13 @@ final class TransactionClient {
   private void commit(ClientTransaction transaction, int attempts) {
     // The timeout of the next handle runs from the commit.
     begunMillis = caller.caller().process().wallMillis();
-    transaction.commit(
-        () -> {
-          if (transaction.verdict() == Verdict.UNKNOWN && attempts > 1) {
-            caller.later(random.between(1, pauseMillis), () -> commit(transaction, attempts - 1));
-          } else {
-            ended(transaction);
-          }
-        });
+    transaction.commit(() -> {
+      if (transaction.verdict() == Verdict.UNKNOWN && attempts > 1) {
+        caller.later(random.between(1, pauseMillis), () -> commit(transaction, attempts - 1));
+      } else {
+        ended(transaction);
+      }
+    });
   }
 
   private void ended(ClientTransaction transaction) {

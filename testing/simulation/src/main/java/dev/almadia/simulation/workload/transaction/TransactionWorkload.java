@@ -124,7 +124,7 @@ public final class TransactionWorkload implements Workload {
   }
 
   private void delete(String group) {
-    var unused = caller.record(Transaction.Kind.FORGET, Identity.ofOwner(group, 0), Content.NONE);
+    var _ = caller.record(Transaction.Kind.FORGET, Identity.ofOwner(group, 0), Content.NONE);
     caller.call(
         GroupServiceGrpc.getDeleteGroupMethod(),
         DeleteGroupRequest.newBuilder().setGroup(group).build(),
@@ -221,19 +221,15 @@ public final class TransactionWorkload implements Workload {
   private List<Attempt> finalReads() {
     List<Attempt> reads = new ArrayList<>();
     for (PartitionId partition : partitions()) {
-      reads.add(
-          (done, failed) ->
-              caller.latest(partition, end -> readUpTo(partition, end, done, failed)));
+      reads.add((done, failed) ->
+          caller.latest(partition, end -> readUpTo(partition, end, done, failed)));
     }
     KnownTopic input = shared.input();
     for (String group : groups()) {
       IntStream.range(0, input.partitions())
-          .forEach(
-              partition ->
-                  reads.add(
-                      (done, failed) ->
-                          caller.committedOffset(
-                              group, input, partition, offset -> done.run(), failed)));
+          .forEach(partition ->
+              reads.add((done, failed) ->
+                  caller.committedOffset(group, input, partition, offset -> done.run(), failed)));
     }
     return reads;
   }
@@ -256,7 +252,7 @@ public final class TransactionWorkload implements Workload {
         && succeed(
             "a log can be trimmed",
             List.of((done, failed) -> auditor.trim(partition, end, done, failed)))) {
-      boolean unused =
+      boolean _ =
           holds(
               "no ended transaction holds a log",
               WAIT_MILLIS_MAX,

@@ -144,13 +144,12 @@ class SlowMembersTest {
   void aPartitionThatAnErrorHasStoppedIsStalled() {
     StubMember member = join(0);
     long sessionId = sessionOf(member, 0);
-    member.send(
-        request ->
-            request
-                .getSeekBuilder()
-                .setPartitionSessionId(sessionId)
-                .getPositionBuilder()
-                .setOffset(99));
+    member.send(request ->
+        request
+            .getSeekBuilder()
+            .setPartitionSessionId(sessionId)
+            .getPositionBuilder()
+            .setOffset(99));
     cluster.await(20_000, () -> member.has(ConsumeResponse::hasPartitionError));
 
     cluster.brokers.runFor(65_000);

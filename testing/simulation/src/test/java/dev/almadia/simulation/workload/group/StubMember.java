@@ -89,13 +89,12 @@ final class StubMember implements StreamObserver<ConsumeResponse> {
       send(request -> request.getRevokeDoneBuilder().addPartitionSessionIds(sessionId));
     } else if (message.hasRecords() && !ignores.test(records)) {
       processedRecords += records.getChargedRecords();
-      send(
-          request ->
-              request
-                  .getCommitBuilder()
-                  .addOffsetsBuilder()
-                  .setPartitionSessionId(records.getPartitionSessionId())
-                  .setNextOffset(records.getNextOffset()));
+      send(request ->
+          request
+              .getCommitBuilder()
+              .addOffsetsBuilder()
+              .setPartitionSessionId(records.getPartitionSessionId())
+              .setNextOffset(records.getNextOffset()));
       send(request -> request.getCreditBuilder().setBytes(records.getChargedBytes()));
     }
     work();
