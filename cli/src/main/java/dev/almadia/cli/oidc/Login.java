@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.oidc;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import dev.almadia.client.TokenSource;
@@ -16,6 +15,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A profile's tokens, which are kept in a file and renewed before they expire. Thread-safe. */
@@ -24,6 +25,13 @@ public final class Login implements TokenSource {
   private static final long RENEW_AHEAD_SECONDS = 60;
 
   private static final long RETRY_SECONDS = 10;
+
+  /** The cluster that a login is for. */
+  @FunctionalInterface
+  public interface Broker {
+    /** Why the broker refuses this token; empty if it accepts it. */
+    Optional<String> refusalOf(String token);
+  }
 
   private final String profile;
   private final Issuer issuer;
@@ -39,13 +47,26 @@ public final class Login implements TokenSource {
   }
 
   /**
-   * Lets the user log in, and saves the tokens.
+   * Lets the user log in, and saves the first token that a broker accepts.
    *
    * @throws IOException if the issuer is unavailable
    */
-  public synchronized void start(String scope, Issuer.User user)
+  public synchronized void start(String scope, Issuer.User user, Broker broker)
       throws IOException, InterruptedException {
-    save(issuer.login(scope, user), "");
+    JsonObject response = issuer.login(scope, user);
+    String refusal = "";
+    for (String token : tokensOf(response)) {
+      Optional<String> refused = broker.refusalOf(token);
+      if (refused.isEmpty()) {
+        save(response, token, "");
+        return;
+      }
+      refusal = refused.get();
+    }
+    throw new LoginException(
+        "the broker accepts none of the issuer's tokens: "
+            + refusal
+            + "; compare its jwt-issuer and jwt-audience with the profile's --oidc and --audience");
   }
 
   @Override
@@ -87,7 +108,8 @@ public final class Login implements TokenSource {
       if (refreshToken.isEmpty()) {
         throw new LoginException("the issuer gave no refresh token");
       }
-      save(issuer.refresh(refreshToken), refreshToken);
+      JsonObject response = issuer.refresh(refreshToken);
+      save(response, successorIn(response), refreshToken);
     } catch (LoginException e) {
       if (hasPassed("expires_at")) {
         throw ended("your login has expired: " + e.getMessage());
@@ -99,15 +121,8 @@ public final class Login implements TokenSource {
     }
   }
 
-  private void save(JsonObject response, String previousRefreshToken) {
-    boolean takesIdToken =
-        fitOf(Issuer.text(response, "id_token"), false)
-            > fitOf(Issuer.text(response, "access_token"), true);
-    String token = Issuer.text(response, takesIdToken ? "id_token" : "access_token");
-    if (expiryOf(token) == 0) {
-      throw new LoginException(
-          issuer.url() + " gave no JWT with an expiry; check the profile's scope and audience");
-    }
+  private void save(JsonObject response, String token, String previousRefreshToken) {
+    boolean takesIdToken = !token.equals(Issuer.text(response, "access_token"));
     long now = nowSeconds();
     long byClaim = expiryOf(token) - now;
     long lifetimeSeconds = takesIdToken ? byClaim : Issuer.number(response, "expires_in", byClaim);
@@ -127,28 +142,28 @@ public final class Login implements TokenSource {
     }
   }
 
-  /**
-   * How likely brokers take this token. Some issuers' access tokens are opaque, and those of others
-   * are for the issuer's own API.
-   */
-  private int fitOf(String token, boolean isAccessToken) {
-    if (expiryOf(token) == 0) {
-      return 0;
-    }
-    JsonElement claim = claimsOf(token).get("aud");
-    List<String> audiences =
-        (claim instanceof JsonArray array ? array.asList().stream() : Stream.ofNullable(claim))
-            .filter(JsonElement::isJsonPrimitive)
-            .map(JsonElement::getAsString)
+  /** The response's JWTs, the access token first. Some issuers' access tokens are opaque. */
+  private List<String> tokensOf(JsonObject response) {
+    List<String> tokens =
+        Stream.of("access_token", "id_token")
+            .map(name -> Issuer.text(response, name))
+            .filter(token -> expiryOf(token) != 0)
             .toList();
-    if (audiences.contains(issuer.audience())) {
-      return 3;
+    if (tokens.isEmpty()) {
+      throw new LoginException(
+          issuer.url() + " gave no JWT with an expiry; check the profile's scope and audience");
     }
-    boolean isForIssuer =
-        !audiences.isEmpty()
-            && audiences.stream()
-                .allMatch(name -> name.startsWith(issuer.url().replaceFirst("/$", "")));
-    return isAccessToken && isForIssuer ? 1 : 2;
+    return tokens;
+  }
+
+  /** Of a renewal's tokens, the one for the same audience as the token that a broker accepted. */
+  private String successorIn(JsonObject response) {
+    JsonElement audience = claimsOf(Issuer.text(saved, "token")).get("aud");
+    List<String> tokens = tokensOf(response);
+    return tokens.stream()
+        .filter(token -> Objects.equals(claimsOf(token).get("aud"), audience))
+        .findFirst()
+        .orElse(tokens.getFirst());
   }
 
   /** The exp claim; 0 if the token is not a JWT. */

@@ -8,10 +8,16 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ProfileKey;
 import dev.almadia.cli.common.Profiles;
 import dev.almadia.cli.oidc.Issuer;
+import dev.almadia.cli.oidc.Login;
 import dev.almadia.cli.oidc.LoginException;
+import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.ClientOptions;
+import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,9 +58,11 @@ public final class LoginCommand implements Callable<Integer>, Issuer.User {
     Profiles profiles = new Profiles(console);
     String name = chosen(console, profile);
     Map<ProfileKey, String> settings = profiles.read(name);
+    Login login = profiles.login(name);
+    ClientOptions cluster = ConnectionSettings.toClientOptions(settings);
     try {
-      profiles.login(name).start(settings.getOrDefault(ProfileKey.SCOPE, SCOPE_DEFAULT), this);
-
+      String scope = settings.getOrDefault(ProfileKey.SCOPE, SCOPE_DEFAULT);
+      login.start(scope, this, token -> refusalOf(cluster.withToken(() -> token)));
     } catch (LoginException e) {
       throw new CliException(ExitCode.AUTH, "login failed: " + e.getMessage());
     } catch (IOException e) {
@@ -62,6 +70,19 @@ public final class LoginCommand implements Callable<Integer>, Issuer.User {
     }
     console.say("logged in; next: almadia access whoami --profile " + name);
     return ExitCode.OK;
+  }
+
+  /** A broker that does not answer ends the command as it ends any other. */
+  private static Optional<String> refusalOf(ClientOptions options) {
+    try (AlmadiaClient client = ConnectionSettings.connect(options)) {
+      var _ = client.access().whoAmI();
+      return Optional.empty();
+    } catch (AlmadiaException e) {
+      if (e.code() != Status.Code.UNAUTHENTICATED) {
+        throw e;
+      }
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
   }
 
   @Override

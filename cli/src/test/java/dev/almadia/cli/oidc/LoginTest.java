@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,7 +40,7 @@ class LoginTest implements Issuer.User {
   private final List<Long> pausesSeconds = new ArrayList<>();
   private HttpServer server;
   private String url;
-  private String audience = "";
+  private final List<String> refused = new ArrayList<>();
   private long nowSeconds = 1_000;
 
   @BeforeEach
@@ -111,15 +112,28 @@ class LoginTest implements Issuer.User {
   }
 
   @Test
-  void takesTheTokenThatIsMeantForTheBrokers() throws Exception {
-    String both = "{'access_token':'%s','id_token':'%s'}";
+  void takesTheTokenThatTheBrokerAcceptsAlsoAtARenewal() throws Exception {
+    String both = "{'access_token':'%s','id_token':'%s','refresh_token':'r'}";
+    String access = jwtFor("account");
     String id = jwtFor("cli");
-    assertThat(logIn(both.formatted(jwtFor(url + "/userinfo"), id)).token()).isEqualTo(id);
+    assertThat(logIn(both.formatted(access, id)).token()).isEqualTo(access);
 
-    audience = "cli";
-    assertThat(logIn(both.formatted(jwtFor("api"), id)).token()).isEqualTo(id);
-    audience = "api";
-    assertThat(logIn(both.formatted(jwtFor("api"), id)).token()).isEqualTo(jwtFor("api"));
+    refused.add(access);
+    Login login = logIn(both.formatted(access, id), both.formatted(access, id + "2"));
+    assertThat(login.token()).isEqualTo(id);
+    nowSeconds = 9_990;
+    assertThat(login.token()).isEqualTo(id + "2");
+  }
+
+  @Test
+  void failsWithTheBrokersReasonIfItAcceptsNoToken() {
+    refused.add(jwt("a"));
+    assertThatThrownBy(() -> logIn(tokens("a"))).hasMessageContaining("wrong audience");
+    assertThatThrownBy(login(url)::token).hasMessageContaining("not logged in");
+  }
+
+  private Optional<String> refusalOf(String token) {
+    return refused.contains(token) ? Optional.of("wrong audience") : Optional.empty();
   }
 
   private static String jwtFor(String audience) {
@@ -133,9 +147,10 @@ class LoginTest implements Issuer.User {
   void trustsOnlyTheConfiguredIssuer() throws Exception {
     logIn(tokens("a"));
     assertThatThrownBy(login(url + "/other")::token).hasMessageContaining("not logged in");
-    assertThatThrownBy(() -> login(url + "/other").start("", this))
+    assertThatThrownBy(() -> login(url + "/other").start("", this, this::refusalOf))
         .hasMessageContaining("another issuer");
-    assertThatThrownBy(() -> login(url + "/none").start("", this)).hasMessageContaining("404");
+    assertThatThrownBy(() -> login(url + "/none").start("", this, this::refusalOf))
+        .hasMessageContaining("404");
     assertThatThrownBy(() -> new Issuer("http://id.invalid", "c", "", null))
         .hasMessageContaining("https://");
   }
@@ -172,14 +187,14 @@ class LoginTest implements Issuer.User {
   private Login logIn(String... script) throws Exception {
     answers.addAll(List.of(script));
     Login login = login(url);
-    login.start("openid", this);
+    login.start("openid", this, this::refusalOf);
     return login;
   }
 
   private Login login(String issuer) {
     return new Login(
         "me",
-        new Issuer(issuer, "cli", audience, null),
+        new Issuer(issuer, "cli", "", null),
         folder.resolve("me.login"),
         () -> Instant.ofEpochSecond(nowSeconds));
   }

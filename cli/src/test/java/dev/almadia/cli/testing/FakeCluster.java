@@ -7,6 +7,7 @@ import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
 import dev.almadia.client.Reasons;
 import dev.almadia.codec.text.Suggestions;
+import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.CreateTopicResponse;
 import dev.almadia.v1.DeleteTopicRequest;
@@ -33,6 +34,8 @@ import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
 import dev.almadia.v1.VerifyPartitionRequest;
 import dev.almadia.v1.VerifyPartitionResponse;
+import dev.almadia.v1.WhoAmIRequest;
+import dev.almadia.v1.WhoAmIResponse;
 import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
@@ -70,6 +73,7 @@ public final class FakeCluster implements AutoCloseable {
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Topics())
+            .addService(new Access())
             .addService(membership)
             .addService(groups)
             .addService(log.producerService())
@@ -97,6 +101,14 @@ public final class FakeCluster implements AutoCloseable {
       portHolder.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private static final class Access extends AccessServiceGrpc.AccessServiceImplBase {
+    @Override
+    public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> out) {
+      out.onNext(WhoAmIResponse.getDefaultInstance());
+      out.onCompleted();
     }
   }
 
