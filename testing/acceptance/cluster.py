@@ -106,6 +106,8 @@ class Cluster:
         self.environments = {}
         # Ports of relays through which brokers reach each other, if there are any.
         self.relayed = {}
+        # Runs in a broker's new process, before the command.
+        self.before_exec = None
 
     def add(self, *brokers):
         """Makes more brokers known, which will join the cluster; start() starts them."""
@@ -135,7 +137,8 @@ class Cluster:
                  "--listen", self.endpoint(b), "--internal-listen", f"127.0.0.1:{self.internal[b]}",
                  "--internal-advertise", self.peer_endpoint(b),
                  "--http-listen", f"127.0.0.1:{self.http[b]}", *self.peers_flag(b), *self.flags],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environments.get(b, self.environment))
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self.environments.get(b, self.environment),
+                preexec_fn=self.before_exec)
             log.close()
 
     def peers_flag(self, broker):

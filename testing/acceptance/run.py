@@ -40,6 +40,7 @@
   testing/acceptance/run.py http                            stuck HTTP clients; streams and writes while brokers stop
   testing/acceptance/run.py kafka-bounds                    bad frames, huge requests and silent connections on the Kafka port
   testing/acceptance/run.py kafka-listeners                 Kafka clients in two network namespaces use two listeners, while a broker is killed
+  testing/acceptance/run.py confined                        brokers under the system call filter of the systemd unit
   testing/acceptance/run.py encodings                       what is stored can be read by parsers of all languages
   testing/acceptance/run.py locales                         the system speaks Arabic, Turkish, or nothing
   testing/acceptance/run.py console [--screenshots]         every screen and action of the web console, in Chromium
@@ -75,6 +76,7 @@ from alerts import alerts
 from capacities import capacities
 from cluster import Cluster, Failed, demand, use_quick_compiler
 from compaction import compaction, new_voter
+from confined import confined
 from console import console, console_load, console_login, console_mirrors, console_schemas
 from feature_upgrade import feature_upgrade
 from flood import flood
@@ -235,7 +237,7 @@ SCENARIOS = {"kubernetes": kubernetes, "catch-up": catch_up, "partitions": parti
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages, "schemas": schemas,
              "serializers": serializers, "manual": manual, "aging": aging, "capacities": capacities, "kafka-listeners": kafka_listeners,
-             "restart-recipe": restart_recipe}
+             "restart-recipe": restart_recipe, "confined": confined}
 
 
 def main():
