@@ -81,6 +81,12 @@
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
     </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-transport-native-epoll</artifactId>
+      <classifier>linux-aarch_64</classifier>
+      <scope>runtime</scope>
+    </dependency>
     <!-- BoringSSL for Linux; the exclusions leave out the other platforms, which use the JDK's TLS. -->
     <dependency>
       <groupId>io.netty</groupId>

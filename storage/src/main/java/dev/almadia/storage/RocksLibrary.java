@@ -50,7 +50,7 @@ final class RocksLibrary {
     String file = Environment.getJniLibraryFileName("rocksdb");
     if (RocksLibrary.class.getResource("/" + file) == null) {
       return Environment.isMuslLibc()
-          ? ": it needs glibc, and this system has musl (as Alpine has); use Debian or the like"
+          ? ": this distribution leaves out the build for musl, which this system has; use Debian or the like"
           : ": there is no " + file + " for this system";
     }
     return ", which is unpacked to "
