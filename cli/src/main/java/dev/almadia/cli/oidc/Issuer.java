@@ -9,6 +9,7 @@ import dev.almadia.client.HostAndPort;
 import dev.almadia.codec.text.Excerpts;
 import dev.almadia.codec.tls.Pem;
 import dev.almadia.codec.tls.Trust;
+import dev.almadia.storage.objects.OutsideProxy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -147,7 +148,9 @@ public record Issuer(String url, String clientId, String audience, @Nullable Pat
 
   /** Posts the form's non-empty fields; without a form it sends a GET. */
   private JsonObject call(URI uri, Map<String, String> form) throws IOException {
-    HttpURLConnection connection = Trust.open(uri, ca == null ? List.of() : Pem.certificates(ca));
+    HttpURLConnection connection =
+        Trust.trusting(
+            OutsideProxy.ofEnvironment().open(uri), ca == null ? List.of() : Pem.certificates(ca));
     try {
       connection.setConnectTimeout(TIMEOUT_MS);
       connection.setReadTimeout(TIMEOUT_MS);

@@ -3,7 +3,6 @@ package dev.almadia.codec.tls;
 
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
@@ -36,9 +35,9 @@ public final class Trust {
     return store;
   }
 
-  /** Prepares a request that trusts these CAs, or the JVM's trust store if there are none. */
-  public static HttpURLConnection open(URI uri, List<X509Certificate> cas) throws IOException {
-    HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
+  /** Lets a request trust these CAs, or the JVM's trust store if there are none. */
+  public static HttpURLConnection trusting(HttpURLConnection connection, List<X509Certificate> cas)
+      throws IOException {
     if (connection instanceof HttpsURLConnection https && !cas.isEmpty()) {
       try {
         SSLContext context = SSLContext.getInstance("TLS");

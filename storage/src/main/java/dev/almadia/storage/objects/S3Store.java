@@ -79,12 +79,11 @@ final class S3Store implements ObjectStore {
   private final @Nullable String kmsKey;
 
   static ObjectStore open(StoreAddress address, String bucket, String prefix) {
-    // The SDK takes the proxy from HTTP_PROXY and NO_PROXY, also for an endpoint with https.
     return new S3Store(
         address,
         bucket,
         prefix,
-        ProxyConfiguration.builder().build(),
+        OutsideProxy.ofEnvironment().settings(),
         http -> new WatchedHttpClient(http, SILENCE, System::nanoTime));
   }
 

@@ -7,6 +7,7 @@ import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.codec.text.SmallFiles;
 import dev.almadia.codec.tls.Trust;
+import dev.almadia.storage.objects.OutsideProxy;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.InputStream;
@@ -103,7 +104,7 @@ final class Issuer {
 
   /** Sends a GET, or a POST if there is a form. */
   private Map<String, Object> request(URI uri, String form) throws IOException {
-    HttpURLConnection http = Trust.open(uri, config.cas());
+    HttpURLConnection http = Trust.trusting(OutsideProxy.ofEnvironment().open(uri), config.cas());
     try {
       http.setConnectTimeout(TIMEOUT_MS);
       http.setReadTimeout(TIMEOUT_MS);

@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpsServer;
 import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.codec.tls.Trust;
+import dev.almadia.storage.objects.OutsideProxy;
 import dev.almadia.v1.BrokerCertificate;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.handler.ssl.JdkSslContext;
@@ -244,8 +245,11 @@ class BrokerTlsTest {
     try {
       URI uri = URI.create("https://127.0.0.1:" + issuer.getAddress().getPort() + "/");
 
-      assertThat(Trust.open(uri, files.cas()).getResponseCode()).isEqualTo(404);
-      assertThatThrownBy(Trust.open(uri, List.of())::getResponseCode)
+      assertThat(
+              Trust.trusting(OutsideProxy.ofEnvironment().open(uri), files.cas()).getResponseCode())
+          .isEqualTo(404);
+      assertThatThrownBy(
+              Trust.trusting(OutsideProxy.ofEnvironment().open(uri), List.of())::getResponseCode)
           .isInstanceOf(SSLException.class);
     } finally {
       issuer.stop(0);
