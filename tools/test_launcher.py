@@ -25,7 +25,7 @@ FAILED = "almadia: the build failed; all of it is in target/almadia-build.log"
 class LauncherTest(unittest.TestCase):
     def start(self, maven: str, launcher: str = LAUNCHER) -> "subprocess.Popen[str]":
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
-        for name, text in {"almadia": launcher, "bin/mvn": f"#!/bin/sh\n{maven}", "bin/javac": "#!/bin/sh\necho javac 17",
+        for name, text in {"almadia": launcher, "bin/mvn": f"#!/bin/sh\n{maven}", "bin/javac": "#!/bin/sh\necho javac 25",
                            "deploy/src/dist/bin/almadia": "#!/bin/sh\necho ran"}.items():
             (self.top / name).parent.mkdir(parents=True, exist_ok=True)
             (self.top / name).write_text(text)
