@@ -28,6 +28,9 @@ class Release(NamedTuple):
             home.mkdir(parents=True, exist_ok=True)
             archive = subprocess.run(["git", "-C", str(TOP), "archive", self.commit], stdout=subprocess.PIPE, check=True)
             subprocess.run(["tar", "-x", "-C", str(home)], input=archive.stdout, check=True)
+            # Today's JDK warns of things that the release's own JDK accepted.
+            pom = home / "pom.xml"
+            pom.write_text(pom.read_text(encoding="utf-8").replace("<arg>-Werror</arg>", ""), encoding="utf-8")
         subprocess.run([str(command), "version"], stdout=subprocess.DEVNULL, timeout=900, check=True)
         return str(command)
 
