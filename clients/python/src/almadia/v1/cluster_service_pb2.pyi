@@ -501,6 +501,16 @@ class ReplicaMove(_message.Message):
     topic: str
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., broker_ids: _Optional[_Iterable[int]] = ..., from_broker_ids: _Optional[_Iterable[int]] = ..., bytes: _Optional[int] = ...) -> None: ...
 
+class ReplicationRaise(_message.Message):
+    __slots__ = ["from_factor", "to_factor", "topic"]
+    FROM_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    TO_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    from_factor: int
+    to_factor: int
+    topic: str
+    def __init__(self, topic: _Optional[str] = ..., from_factor: _Optional[int] = ..., to_factor: _Optional[int] = ...) -> None: ...
+
 class RestorePartitionRequest(_message.Message):
     __slots__ = ["partition", "topic", "validate_only"]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
@@ -606,20 +616,24 @@ class UnsafeRecoverResponse(_message.Message):
     def __init__(self, partitions: _Optional[_Iterable[_Union[RecoverPlan, _Mapping]]] = ..., confirm: _Optional[str] = ..., operation: _Optional[_Union[Operation, _Mapping]] = ..., next_page_token: _Optional[str] = ..., lost_disks: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Upgrade(_message.Message):
-    __slots__ = ["available_level", "available_version", "behind_broker_ids", "brokers", "feature_level", "minimum_version"]
+    __slots__ = ["available_level", "available_version", "behind_broker_ids", "brokers", "feature_level", "minimum_version", "more_raises", "raises"]
     AVAILABLE_LEVEL_FIELD_NUMBER: _ClassVar[int]
     AVAILABLE_VERSION_FIELD_NUMBER: _ClassVar[int]
     BEHIND_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     BROKERS_FIELD_NUMBER: _ClassVar[int]
     FEATURE_LEVEL_FIELD_NUMBER: _ClassVar[int]
     MINIMUM_VERSION_FIELD_NUMBER: _ClassVar[int]
+    MORE_RAISES_FIELD_NUMBER: _ClassVar[int]
+    RAISES_FIELD_NUMBER: _ClassVar[int]
     available_level: int
     available_version: str
     behind_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     brokers: _containers.RepeatedCompositeFieldContainer[BrokerVersion]
     feature_level: int
     minimum_version: str
-    def __init__(self, feature_level: _Optional[int] = ..., minimum_version: _Optional[str] = ..., available_level: _Optional[int] = ..., available_version: _Optional[str] = ..., behind_broker_ids: _Optional[_Iterable[int]] = ..., brokers: _Optional[_Iterable[_Union[BrokerVersion, _Mapping]]] = ...) -> None: ...
+    more_raises: int
+    raises: _containers.RepeatedCompositeFieldContainer[ReplicationRaise]
+    def __init__(self, feature_level: _Optional[int] = ..., minimum_version: _Optional[str] = ..., available_level: _Optional[int] = ..., available_version: _Optional[str] = ..., behind_broker_ids: _Optional[_Iterable[int]] = ..., brokers: _Optional[_Iterable[_Union[BrokerVersion, _Mapping]]] = ..., raises: _Optional[_Iterable[_Union[ReplicationRaise, _Mapping]]] = ..., more_raises: _Optional[int] = ...) -> None: ...
 
 class WatchClusterRequest(_message.Message):
     __slots__ = ["include_present", "recent_events"]

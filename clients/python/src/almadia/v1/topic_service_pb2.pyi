@@ -496,7 +496,7 @@ class StoreHistory(_message.Message):
     def __init__(self, number: _Optional[int] = ..., last_write_ms: _Optional[int] = ...) -> None: ...
 
 class Topic(_message.Message):
-    __slots__ = ["config", "create_time", "etag", "labels", "partitions", "replication_factor", "sources", "topic", "topic_id"]
+    __slots__ = ["config", "create_time", "etag", "labels", "partitions", "replication_factor", "replication_goal", "sources", "topic", "topic_id"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -510,6 +510,7 @@ class Topic(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    REPLICATION_GOAL_FIELD_NUMBER: _ClassVar[int]
     SOURCES_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
@@ -519,10 +520,11 @@ class Topic(_message.Message):
     labels: _containers.ScalarMap[str, str]
     partitions: int
     replication_factor: int
+    replication_goal: int
     sources: SettingSources
     topic: str
     topic_id: int
-    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., config: _Optional[_Union[TopicConfig, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., topic_id: _Optional[int] = ..., etag: _Optional[str] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sources: _Optional[_Union[SettingSources, _Mapping]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., config: _Optional[_Union[TopicConfig, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., topic_id: _Optional[int] = ..., etag: _Optional[str] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sources: _Optional[_Union[SettingSources, _Mapping]] = ..., replication_goal: _Optional[int] = ...) -> None: ...
 
 class TopicConfig(_message.Message):
     __slots__ = ["compaction", "compaction_deletes_ms", "compaction_max_age_ms", "compaction_min_age_ms", "compression", "dedup_window_ms", "durability", "local_retention_bytes", "local_retention_time_ms", "max_batch_bytes", "max_record_bytes", "mirrored_from", "restored_from", "retention_bytes", "retention_group", "retention_group_max_bytes", "retention_records", "retention_time_ms", "schema_key", "schema_key_subject", "schema_value", "schema_value_subject", "tiering", "tiering_lag_ms"]

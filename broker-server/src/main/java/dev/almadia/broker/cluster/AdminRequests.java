@@ -6,6 +6,7 @@ import dev.almadia.broker.cluster.core.AdminPlanner;
 import dev.almadia.broker.cluster.core.ClusterFacts;
 import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.cluster.core.PlanEffects;
+import dev.almadia.broker.cluster.core.ReplicationRaises;
 import dev.almadia.broker.cluster.core.health.ZoneRules;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -160,6 +161,9 @@ final class AdminRequests {
   private static @Nullable OperationImage begunBy(
       MetadataImage image, long index, @Nullable AdminPlan plan) {
     OperationImage begun = image.operations().get(index);
+    if (begun == null && plan != null && plan.command().hasUpdateTopic()) {
+      return ReplicationRaises.runningFor(image, plan.command().getUpdateTopic().getTopic());
+    }
     if (begun != null || plan == null || !plan.command().hasSetBrokerState()) {
       return begun;
     }

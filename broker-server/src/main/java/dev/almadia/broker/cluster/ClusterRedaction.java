@@ -9,6 +9,9 @@ import dev.almadia.v1.ForcedLine;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.GetClusterResponse;
 import dev.almadia.v1.Operation;
+import dev.almadia.v1.ReplicationRaise;
+import dev.almadia.v1.Upgrade;
+import java.util.List;
 
 /**
  * Removes hidden topics and consumer groups from the responses of ClusterService. It matters only
@@ -51,6 +54,16 @@ record ClusterRedaction(Visibility visible) {
       }
     }
     return shown.build();
+  }
+
+  Upgrade redact(Upgrade upgrade) {
+    List<ReplicationRaise> shown =
+        upgrade.getRaisesList().stream().filter(one -> visible.seesTopic(one.getTopic())).toList();
+    return upgrade.toBuilder()
+        .clearRaises()
+        .addAllRaises(shown)
+        .setMoreRaises(upgrade.getMoreRaises() + upgrade.getRaisesCount() - shown.size())
+        .build();
   }
 
   boolean shows(ClusterEvent event) {

@@ -358,22 +358,26 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
   @Override
   public void finishUpgrade(FinishUpgradeRequest request, StreamObserver<Upgrade> out) {
     MetadataImage present = context.image();
+    int defaultFactor = server.defaultReplicationFactor();
     int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();
     if (Upgrades.describe(present).getBehindBrokerIdsList().contains(leader)) {
       // An older leader does not know this call.
-      Upgrades.finish(present, 0).require();
+      Upgrades.finish(present, defaultFactor, 0).require();
     }
+    ClusterRedaction redaction = redaction();
     Answers.sendWhenDone(
         out,
-        changes.start(
-            new MetadataChange<>(
-                ClusterServiceGrpc.getFinishUpgradeMethod(),
-                request,
-                image -> Upgrades.finish(image, admin.nowMs()),
-                request.getValidateOnly(),
-                true,
-                (image, command, index) -> Upgrades.describe(image),
-                (image, upgrade) -> image.featureLevel() >= upgrade.getFeatureLevel())));
+        changes
+            .start(
+                new MetadataChange<>(
+                    ClusterServiceGrpc.getFinishUpgradeMethod(),
+                    request,
+                    image -> Upgrades.finish(image, defaultFactor, admin.nowMs()),
+                    request.getValidateOnly(),
+                    true,
+                    (image, command, index) -> Upgrades.describeFinish(image, defaultFactor),
+                    (image, upgrade) -> image.featureLevel() >= upgrade.getFeatureLevel()))
+            .thenApply(redaction::redact));
   }
 
   @Override

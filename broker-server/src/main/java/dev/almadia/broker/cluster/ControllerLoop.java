@@ -39,7 +39,11 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
   private static final long IDLE_NANOS_PER_PARTITION = 200_000;
 
   /** What the metadata leader keeps during one term. */
-  record Term(ClusterController controller, DiskReliefLoop relief, RebuildLoop rebuilds) {}
+  record Term(
+      ClusterController controller,
+      DiskReliefLoop relief,
+      RebuildLoop rebuilds,
+      ReplicationRaiseLoop raises) {}
 
   private final ControlContext context;
   private final HandOvers handOvers;
@@ -73,14 +77,16 @@ final class ControllerLoop implements MetadataDuty.Owner<ControllerLoop.Term> {
         : new Term(
             new ClusterController(ControllerSettings.DEFAULT),
             new DiskReliefLoop(context, statuses, collector),
-            new RebuildLoop(context, statuses, collector, rebuildAfterMs));
+            new RebuildLoop(context, statuses, collector, rebuildAfterMs),
+            new ReplicationRaiseLoop(context, statuses, collector));
   }
 
   @Override
   public CompletableFuture<?> turn(Term term) {
-    // These two ask all brokers, so the controller does not wait for them.
+    // These three ask all brokers, so the controller does not wait for them.
     term.relief().turn();
     term.rebuilds().turn();
+    term.raises().turn();
     if (context.image().revision() == idleRevision && idleUntilNanos - context.nanoTime() > 0) {
       return Loop.DONE;
     }

@@ -7,6 +7,7 @@ import dev.almadia.broker.cluster.core.health.ConfigRules;
 import dev.almadia.broker.cluster.core.health.HealthFacts;
 import dev.almadia.broker.cluster.core.health.MirrorFindings;
 import dev.almadia.broker.cluster.core.health.QueueRules;
+import dev.almadia.broker.cluster.core.health.ReplicationRules;
 import dev.almadia.broker.cluster.core.health.WarningRules;
 import dev.almadia.broker.cluster.core.health.ZoneRules;
 import dev.almadia.broker.core.Caller;
@@ -62,6 +63,7 @@ final class HealthQueries {
   private final ClusterWatches watches;
   private final TransactionLister transactions;
   private final QueueLister queues;
+  private final int defaultFactor;
 
   /** The last run of all checks in a large cluster. Guarded by this. */
   private @Nullable Run shared;
@@ -84,6 +86,7 @@ final class HealthQueries {
     this.watches = watches;
     this.transactions = transactions;
     this.queues = queues;
+    this.defaultFactor = parts.facts().defaultReplicationFactor();
   }
 
   CompletableFuture<GetClusterHealthResponse> health(GetClusterHealthRequest request) {
@@ -148,6 +151,7 @@ final class HealthQueries {
             context.image().mirrors().size())
         .addAllAdvisories(AdvisoryRules.apply(facts.readings(), watches.flapping()))
         .addAllAdvisories(AdvisoryRules.ofSecurityMode(context.image()))
+        .addAllAdvisories(ReplicationRules.apply(context.image(), defaultFactor))
         .addAllAdvisories(ZoneRules.ofPartitions(context.image()))
         .addAllAdvisories(QueueRules.ofCompactedTopics(context.image()))
         .addAllAdvisories(ConfigRules.apply(context.image()))

@@ -9,7 +9,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicSources;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
@@ -63,6 +63,7 @@ public final class TopicRestores {
   private static final int GAPS_MAX = 1000;
 
   private final ControlContext context;
+  private final int defaultFactor;
   private final StoreMarking marking;
   private final Bucket bucket;
 
@@ -95,6 +96,7 @@ public final class TopicRestores {
 
   public TopicRestores(ControlParts parts) {
     this.context = parts.context();
+    this.defaultFactor = parts.facts().defaultReplicationFactor();
     this.marking = new StoreMarking(parts);
     this.bucket = parts.partitions().segments().bucket();
   }
@@ -242,13 +244,12 @@ public final class TopicRestores {
     }
     Topic.Builder topic =
         saved.getTopic().toBuilder().removeLabels(TopicImage.AWAITS_OFFSETS).mergeFrom(asked);
-    if (asked.getReplicationFactor() == 0 && request.getAssignmentsCount() == 0) {
-      topic.setReplicationFactor(
-          Math.min(
-              topic.getReplicationFactor(),
-              ReplicaPlacement.activeBrokers(context.image()).size()));
-    }
     topic.setSources(TopicSources.kept(saved.getTopic(), topic.build()));
+    if (asked.getReplicationFactor() == 0 && request.getAssignmentsCount() == 0) {
+      ReplicationGoals.ask(topic, ReplicationGoals.ofRestored(saved.getTopic(), defaultFactor));
+    } else {
+      topic.setSources(TopicSources.withOwn(topic.getSources(), TopicImage.REPLICATION_FACTOR));
+    }
     CreateTopicRequest create = request.toBuilder().setTopic(topic).build();
     RestoredTopic.Builder report =
         RestoredTopic.newBuilder()

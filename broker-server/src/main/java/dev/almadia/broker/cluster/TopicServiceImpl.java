@@ -11,6 +11,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.Page;
+import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicInheritance;
@@ -449,20 +450,12 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
 
   private Decision<MetadataCommand> create(MetadataImage image, CreateTopicRequest asked) {
     CreateTopicRequest request =
-        asked.getRestoreFrom().isEmpty() ? TopicInheritance.ofNew(asked, image) : asked;
-    Decision<Ok> checked = checkBatchLimit(request.getTopic().getConfig());
-    if (checked.isRefused()) {
-      return Decision.refuse(checked.error());
-    }
-    CreateTopicRequest.Builder complete = request.toBuilder();
-    int factor = server.defaultReplicationFactor();
-    if (request.getTopic().getReplicationFactor() == 0
-        && factor > 0
-        && request.getAssignmentsCount() == 0) {
-      int brokers = Math.max(1, image.brokers().size());
-      complete.getTopicBuilder().setReplicationFactor(Math.min(factor, brokers));
-    }
-    return TopicCommands.create(image, complete.build(), limits(), now());
+        asked.getRestoreFrom().isEmpty()
+            ? ReplicationGoals.withDefault(
+                TopicInheritance.ofNew(asked, image), image, server.defaultReplicationFactor())
+            : asked;
+    return checkBatchLimit(request.getTopic().getConfig())
+        .then(ok -> TopicCommands.create(image, request, limits(), now()));
   }
 
   private TopicCommands.CreateLimits limits() {

@@ -8,6 +8,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.Topics;
@@ -217,6 +218,9 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
         .setConfig(old.config())
         .putAllLabels(old.labels());
     request.setTopic(settings.copy().apply(request.getTopic()));
+    if (old.replicationGoal() > 0) {
+      ReplicationGoals.ask(request.getTopicBuilder(), old.replicationGoal());
+    }
     var limits =
         new TopicCommands.CreateLimits(
             context.parts().facts().maxPartitions(), context.broker()::isReachable);

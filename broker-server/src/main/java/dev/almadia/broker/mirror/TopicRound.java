@@ -13,6 +13,7 @@ import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicInheritance;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
@@ -367,17 +368,14 @@ final class TopicRound {
   }
 
   private Decision<MetadataCommand> creation(Mirror mirror, SourceTopic topic, Settings settings) {
-    int factor =
-        Math.min(context.parts().facts().defaultReplicationFactor(), image.brokers().size());
     Topic bare =
-        Topic.newBuilder()
-            .setTopic(topic.name())
-            .setPartitions(topic.partitions().size())
-            .setReplicationFactor(factor)
-            .build();
+        Topic.newBuilder().setTopic(topic.name()).setPartitions(topic.partitions().size()).build();
     var request = CreateTopicRequest.newBuilder().setTopic(settings.copy.apply(bare));
-    request.getSourcesBuilder().addCluster(TopicImage.REPLICATION_FACTOR);
-    CreateTopicRequest complete = TopicInheritance.ofMirrored(request.build(), image);
+    CreateTopicRequest complete =
+        ReplicationGoals.withDefault(
+            TopicInheritance.ofMirrored(request.build(), image),
+            image,
+            context.parts().facts().defaultReplicationFactor());
     return TopicCommands.create(image, complete, limits(), context.broker().wallMillis())
         .map(command -> {
           MetadataCommand.Builder mirrored = command.toBuilder();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -19,6 +20,7 @@ import dev.almadia.v1.UpdateTopicRequest;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -89,6 +91,21 @@ class TopicSettingsTest {
       }
       var listed = topics.listTopics(ListTopicsRequest.getDefaultInstance());
       assertThat(listed.getTopicsList()).containsExactly(there);
+    }
+  }
+
+  @Test
+  void aTopicOfASingleBrokerGetsThreeReplicasWhenTwoJoin() throws Exception {
+    try (TestCluster cluster = new TestCluster(folder, 1).startAll()) {
+      assertThat(create(cluster, "t", Topic.newBuilder()).getReplicationGoal()).isEqualTo(3);
+
+      cluster.join(2, Map.of());
+      cluster.join(3, Map.of());
+
+      await()
+          .until(() ->
+              cluster.runningBroker(1).image().topic("t").partitions().stream()
+                  .allMatch(one -> one.isSettled() && one.replicas().size() == 3));
     }
   }
 

@@ -6,10 +6,12 @@ import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.DryRunOption;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.Table;
+import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.TopicConfigs;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.BrokerVersion;
+import dev.almadia.v1.ReplicationRaise;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.Upgrade;
 import java.util.stream.Collectors;
@@ -30,6 +32,9 @@ import picocli.CommandLine.Option;
 @SuppressWarnings("unused") // Read by picocli.
 final class ClusterUpgradeCommand {
   private static final int LEVEL_OF_0_3 = 2;
+
+  /** The lowest replication factor that survives the loss of a broker. */
+  private static final int SAFE_FACTOR = 3;
 
   @Option(
       names = {"-h", "--help"},
@@ -114,6 +119,7 @@ final class ClusterUpgradeCommand {
       }
       String version = upgrade.getAvailableVersion();
       console.say("plan: finish the upgrade to " + version);
+      nameRaises(upgrade);
       if (planned.dryRun) {
         console.say("dry run: nothing was changed");
         return ExitCode.OK;
@@ -127,14 +133,39 @@ final class ClusterUpgradeCommand {
       }
       upgrade = admin.finishUpgrade(false);
       console.say("finished: " + next(upgrade));
-      nameUncompacted(admin);
+      nameUnchanged(admin, upgrade.getBrokersCount());
       return ExitCode.OK;
     }
 
-    /** The upgrade is finished even if this fails. */
-    private void nameUncompacted(Admin admin) {
+    private void nameRaises(Upgrade upgrade) {
+      for (ReplicationRaise raise : upgrade.getRaisesList()) {
+        console.say(
+            "plan: raise topic '%s' from %s to %s replicas"
+                .formatted(raise.getTopic(), raise.getFromFactor(), raise.getToFactor()));
+      }
+      if (upgrade.getMoreRaises() > 0) {
+        console.say("plan: raise " + Units.count(upgrade.getMoreRaises(), "other topic"));
+      }
+      if (upgrade.getRaisesCount() + upgrade.getMoreRaises() > 0) {
+        console.say(
+            "these topics did not choose their replication factor; to keep one as it is, first choose its present factor: almadia topics alter TOPIC --replication-factor N");
+      }
+    }
+
+    /** Names the topics that wait for a decision. The upgrade is finished even if this fails. */
+    private void nameUnchanged(Admin admin, int brokers) {
       try {
         for (Topic topic : admin.listTopics("")) {
+          if (!topic.hasSources()
+              && topic.getReplicationFactor() < SAFE_FACTOR
+              && brokers >= SAFE_FACTOR) {
+            console.say(
+                "topic '%s' has not recorded whether it chose its %s; for more, run: almadia topics alter %s --replication-factor 3"
+                    .formatted(
+                        topic.getTopic(),
+                        Units.count(topic.getReplicationFactor(), "replica"),
+                        topic.getTopic()));
+          }
           if (!TopicConfigs.isCompacted(topic.getConfig())
               && topic.getLabelsOrDefault("kafka.cleanup.policy", "").contains("compact")) {
             console.say(

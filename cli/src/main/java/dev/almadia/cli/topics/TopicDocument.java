@@ -50,7 +50,10 @@ public final class TopicDocument {
     }
     JsonObject json = new JsonObject();
     json.addProperty(PARTITIONS, topic.getPartitions());
-    json.addProperty(REPLICATION_FACTOR, topic.getReplicationFactor());
+    if (topic.getReplicationGoal() == 0) {
+      // A file would turn a factor that is too low into the choice of each copy.
+      json.addProperty(REPLICATION_FACTOR, topic.getReplicationFactor());
+    }
     json.add(CONFIG, config);
     JsonObject labels = new JsonObject();
     new TreeMap<>(Maps.filterKeys(topic.getLabelsMap(), key -> !key.equals(AWAITS_OFFSETS)))

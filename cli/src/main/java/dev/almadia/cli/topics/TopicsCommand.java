@@ -147,7 +147,7 @@ public final class TopicsCommand {
         names = {"-r", "--replication-factor"},
         paramLabel = "N",
         description =
-            "Replicas of each partition (default 3, or that of 'topics defaults'; at most the number of brokers)")
+            "Replicas of each partition (default 3, or that of 'topics defaults', as soon as there are enough brokers)")
     private int replicationFactor;
 
     @Option(
@@ -304,7 +304,12 @@ public final class TopicsCommand {
               .row("partitions", found.getPartitions(), sourceOf(TopicDocument.PARTITIONS, found))
               .row(
                   "replication factor",
-                  found.getReplicationFactor(),
+                  found.getReplicationGoal() == 0
+                      ? found.getReplicationFactor()
+                      : found.getReplicationFactor()
+                          + " (goal: "
+                          + found.getReplicationGoal()
+                          + ")",
                   sourceOf(TopicDocument.REPLICATION_FACTOR, found));
       if (global.format() == GlobalOptions.Format.table) {
         describeSize(admin.listPartitions(topic), table);

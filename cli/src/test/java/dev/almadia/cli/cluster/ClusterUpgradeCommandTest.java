@@ -79,6 +79,16 @@ class ClusterUpgradeCommandTest {
   }
 
   @Test
+  void thePlanListsTheTopicsThatGetMoreReplicas() {
+    Upgrade.Builder upgrade = underWay(List.of()).toBuilder().setMoreRaises(2);
+    upgrade.addRaisesBuilder().setTopic("orders").setFromFactor(2).setToFactor(3);
+    membership.upgrade = upgrade.build();
+
+    assertThat(cli.run("cluster upgrade finish --dry-run").succeeds().err())
+        .contains("raise topic 'orders' from 2 to 3 replicas", "raise 2 other topics");
+  }
+
+  @Test
   void finishingNeedsAWordBecauseItCannotBeUndone() {
     membership.upgrade = underWay(List.of());
 
@@ -98,11 +108,12 @@ class ClusterUpgradeCommandTest {
   @Test
   void finishingNamesTheTopicsThatWaitForCompaction() {
     membership.upgrade = underWay(List.of());
-    cli.run("topics create table --label kafka.cleanup.policy=compact").succeeds();
-    cli.run("topics create plain --label kafka.cleanup.policy=delete").succeeds();
+    cli.run("topics create table -r 2 --label kafka.cleanup.policy=compact").succeeds();
+    cli.run("topics create plain -r 3 --label kafka.cleanup.policy=delete").succeeds();
 
     assertThat(cli.run("cluster upgrade finish --yes").succeeds().err())
         .contains("almadia topics alter table --config compaction=on")
+        .contains("topic 'table' has not recorded whether it chose its 2 replicas")
         .doesNotContain("plain");
   }
 

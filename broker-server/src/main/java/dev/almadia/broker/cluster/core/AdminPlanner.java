@@ -15,11 +15,14 @@ import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TargetRules;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.metadata.core.placement.RebalancePlan;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
+import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -246,6 +249,9 @@ public final class AdminPlanner {
               "topics/" + name,
               topic.partitions().size()));
     }
+    if (replicationFactor == topic.replicationFactor() && isOnlyChoice(topic)) {
+      return accept(command().setUpdateTopic(TopicCommands.keepFactor(topic)), List.of());
+    }
     ReplicaPlacement placement = new ReplicaPlacement(image, usable(), sizes);
     List<Move> plan = new ArrayList<>();
     for (PartitionImage partition : topic.partitions()) {
@@ -260,6 +266,19 @@ public final class AdminPlanner {
     return start(
         record(OperationKind.REPLICATION).setTopic(name).setReplicationFactor(replicationFactor),
         plan);
+  }
+
+  /**
+   * Whether the choice of the present factor is recorded without an operation. The cluster's own
+   * raise may already be running. And until an upgrade is finished, an operation that changes
+   * nothing records no choice, so the topic would get a goal.
+   */
+  private boolean isOnlyChoice(TopicImage topic) {
+    return topic.sources() != null
+        && topic.replicationGoal() == 0
+        && (Features.isUsed(Feature.REPLICATION_GOALS, image)
+            ? ReplicationRaises.runningFor(image, topic.name()) != null
+            : !topic.sources().getOwnList().contains(TopicImage.REPLICATION_FACTOR));
   }
 
   private BrokerError tooFew(TopicImage topic, int replicationFactor) {

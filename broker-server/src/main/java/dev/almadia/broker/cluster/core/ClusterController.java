@@ -2,19 +2,14 @@
 package dev.almadia.broker.cluster.core;
 
 import dev.almadia.broker.cluster.core.ClusterActions.HandOver;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
-import dev.almadia.broker.metadata.core.topics.TopicCommands;
-import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.EndOperation;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -41,8 +36,6 @@ import org.jspecify.annotations.Nullable;
  *   <li>moves replicas for operations, decommissions and replication factors, a few at a time per
  *       broker;
  *   <li>keeps enough reachable voters in the metadata group;
- *   <li>raises the consumer group topic to the default replication factor once the cluster has
- *       grown;
  *   <li>removes a decommissioned broker once it is empty;
  *   <li>ends completed operations;
  *   <li>moves leaders off drained brokers and back to preferred ones.
@@ -78,8 +71,6 @@ public final class ClusterController {
     askedMillis.values().removeIf(asked -> facts.nowMillis() - asked >= settings.againMillis());
     List<MetadataCommand> commands = new ArrayList<>();
     chooseVoters(image, facts, commands);
-    spreadInternal(TopicNames.GROUPS, image, facts, commands);
-    spreadInternal(TopicNames.SCHEMAS, image, facts, commands);
     moveReplicas(image, facts, commands);
     removeBrokers(image, facts, commands);
     endOperations(image, facts, commands);
@@ -108,29 +99,6 @@ public final class ClusterController {
           command(facts)
               .setSetMetadataVoters(SetMetadataVoters.newBuilder().addAllBrokerIds(wanted))
               .build());
-    }
-  }
-
-  /**
-   * An internal topic may have been created in a cluster of one. This raises its replication factor
-   * once, unless an operator has changed the topic.
-   */
-  private void spreadInternal(
-      String name, MetadataImage image, ClusterFacts facts, List<MetadataCommand> commands) {
-    TopicImage topic = image.topic(name);
-    int wanted = TopicCommands.REPLICATION_FACTOR_DEFAULT;
-    if (topic == null
-        || topic.revision() != topic.topicId()
-        || topic.replicationFactor() >= wanted
-        || ReplicaPlacement.activeBrokers(image).size() < wanted
-        || !mayAsk("spread " + name, facts)) {
-      return;
-    }
-    Decision<AdminPlan> order =
-        new AdminPlanner(image, facts, new AdminPlanner.Caller("the cluster", 0))
-            .replication(name, wanted);
-    if (!order.isRefused()) {
-      commands.add(order.value().command());
     }
   }
 

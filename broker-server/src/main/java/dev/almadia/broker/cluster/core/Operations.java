@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
+import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.internal.v1.EndOperation;
 import dev.almadia.internal.v1.GroupTarget;
@@ -82,9 +83,15 @@ public final class Operations {
   public static Operation planned(AdminPlan plan) {
     MetadataCommand command = plan.command();
     OperationRecord record =
-        command.hasSetBrokerState()
-            ? command.getSetBrokerState().getOperation()
-            : command.getStartOperation().getOperation();
+        switch (command.getCommandCase()) {
+          case SET_BROKER_STATE -> command.getSetBrokerState().getOperation();
+          case UPDATE_TOPIC ->
+              OperationRecord.newBuilder()
+                  .setKind(OperationKind.REPLICATION.apiName())
+                  .setTopic(command.getUpdateTopic().getTopic())
+                  .build();
+          default -> command.getStartOperation().getOperation();
+        };
     return Operation.newBuilder()
         .setKind(record.getKind())
         .setResource(OperationImage.resourceOf(record.getBrokerId(), record.getTopic()))

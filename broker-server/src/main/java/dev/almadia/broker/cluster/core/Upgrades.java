@@ -7,9 +7,11 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.RaiseFeatureLevel;
 import dev.almadia.v1.BrokerVersion;
+import dev.almadia.v1.ReplicationRaise;
 import dev.almadia.v1.Upgrade;
 import java.util.List;
 
@@ -18,6 +20,9 @@ import java.util.List;
  * brokers run that version. Pure.
  */
 public final class Upgrades {
+  /** So many raises are listed, which keeps the response below 300 KB. */
+  private static final int RAISES_MAX = 1_000;
+
   private Upgrades() {}
 
   public static Upgrade describe(MetadataImage image) {
@@ -39,8 +44,27 @@ public final class Upgrades {
     return upgrade.build();
   }
 
-  /** The command that finishes the upgrade. It changes nothing if none is in progress. */
-  public static Decision<MetadataCommand> finish(MetadataImage image, long nowMs) {
+  /**
+   * As {@link #describe}, with the topics that get more replicas.
+   *
+   * @param defaultFactor this broker's {@code default-replication-factor}
+   */
+  public static Upgrade describeFinish(MetadataImage image, int defaultFactor) {
+    List<ReplicationRaise> raises = ReplicationGoals.reachable(image, defaultFactor);
+    int listed = Math.min(raises.size(), RAISES_MAX);
+    return describe(image).toBuilder()
+        .addAllRaises(raises.subList(0, listed))
+        .setMoreRaises(raises.size() - listed)
+        .build();
+  }
+
+  /**
+   * The command that finishes the upgrade. It changes nothing if none is in progress.
+   *
+   * @param defaultFactor this broker's {@code default-replication-factor}
+   */
+  public static Decision<MetadataCommand> finish(
+      MetadataImage image, int defaultFactor, long nowMs) {
     int available = availableLevel(image);
     String version = FeatureLevels.firstVersionOf(available);
     List<Integer> behind = image.brokersBelow(available);
@@ -52,7 +76,10 @@ public final class Upgrades {
         MetadataCommand.newBuilder()
             .setTimeMs(nowMs)
             .setRaiseFeatureLevel(
-                RaiseFeatureLevel.newBuilder().setLevel(available).setVersion(version))
+                RaiseFeatureLevel.newBuilder()
+                    .setLevel(available)
+                    .setVersion(version)
+                    .setDefaultReplicationFactor(ReplicationGoals.brokerDefault(defaultFactor)))
             .build());
   }
 

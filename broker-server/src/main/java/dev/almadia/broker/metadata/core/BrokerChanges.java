@@ -122,6 +122,7 @@ final class BrokerChanges {
       return Decision.refuse(ClusterErrors.versionTooOld(behind, command.getVersion()));
     }
     edit.setFeatureLevel(command.getLevel(), command.getVersion());
+    GoalChanges.begin(edit, command);
     return Decision.ok();
   }
 

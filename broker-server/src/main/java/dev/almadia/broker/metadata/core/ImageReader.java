@@ -146,7 +146,8 @@ final class ImageReader {
             .entrySet().stream()
                 .map(growth -> new TopicImage.Growth(growth.getKey(), growth.getValue()))
                 .toList(),
-        topic.hasSources() ? topic.getSources() : null);
+        topic.hasSources() ? topic.getSources() : null,
+        topic.getReplicationGoal());
   }
 
   private static MetadataGroupImage metadataGroup(MetadataState state) {

@@ -123,6 +123,7 @@ public final class ImageWriter {
                 Topic.newBuilder()
                     .setTopic(topic.name())
                     .setReplicationFactor(topic.replicationFactor())
+                    .setReplicationGoal(topic.replicationGoal())
                     .setConfig(topic.config())
                     .putAllLabels(new TreeMap<>(topic.labels())))
             .setCreateTimeMs(topic.createTimeMs())

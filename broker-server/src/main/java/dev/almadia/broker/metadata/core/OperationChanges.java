@@ -53,7 +53,11 @@ final class OperationChanges {
     }
     outcome = begin(edit, command, command.getMovesCount());
     if (!outcome.isRefused() && kind == OperationKind.REPLICATION) {
-      setFactor(edit, command.getTopic(), command.getReplicationFactor());
+      if (command.getTowardGoal()) {
+        GoalChanges.raise(edit, command.getTopic(), command.getReplicationFactor());
+      } else {
+        setFactor(edit, command.getTopic(), command.getReplicationFactor());
+      }
     }
     return outcome;
   }
@@ -105,6 +109,11 @@ final class OperationChanges {
     if (factor < 1) {
       return Decision.refuse(
           Errors.invalid("replication_factor", String.valueOf(factor), "must be at least 1"));
+    }
+    if (command.getTowardGoal()
+        && (factor <= topic.replicationFactor() || factor > topic.replicationGoal())) {
+      // An operator has chosen a factor since the raise was planned.
+      return Decision.refuse(ClusterErrors.placementChanged("topics/" + topic.name()));
     }
     Set<Long> moved = new TreeSet<>();
     command.getMovesList().forEach(move -> moved.add(move.getGroupId()));
@@ -173,7 +182,7 @@ final class OperationChanges {
 
   private static void setFactor(ImageEdit edit, String name, int factor) {
     TopicImage topic = edit.before().topic(name);
-    if (topic != null && topic.replicationFactor() != factor) {
+    if (topic != null && (topic.replicationFactor() != factor || topic.replicationGoal() > 0)) {
       edit.putTopic(topic.withReplicationFactor(factor, edit.index()));
     }
   }

@@ -8,6 +8,8 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.frozen.FrozenTopics;
 import dev.almadia.internal.v1.AddPartitions;
@@ -80,7 +82,8 @@ final class TopicChanges {
             edit.timeMs(),
             create.getCreatedBy(),
             List.of(),
-            topic.hasSources() ? topic.getSources() : null));
+            topic.hasSources() ? topic.getSources() : null,
+            topic.getReplicationGoal()));
     return Decision.ok();
   }
 
@@ -152,8 +155,9 @@ final class TopicChanges {
       return Decision.refuse(
           TopicErrors.partitionLimit(count, current, FrozenLimits.PARTITIONS_OF_CLUSTER_MAX));
     }
+    boolean allowsDrained = Features.isUsed(Feature.REPLICATION_GOALS, image);
     for (Assignment assignment : assignments) {
-      Decision<Ok> checked = check(image, assignment, replicationFactor);
+      Decision<Ok> checked = check(image, assignment, replicationFactor, allowsDrained);
       if (checked.isRefused()) {
         return checked;
       }
@@ -162,6 +166,11 @@ final class TopicChanges {
   }
 
   static Decision<Ok> check(MetadataImage image, Assignment assignment, int replicationFactor) {
+    return check(image, assignment, replicationFactor, false);
+  }
+
+  private static Decision<Ok> check(
+      MetadataImage image, Assignment assignment, int replicationFactor, boolean allowsDrained) {
     List<Integer> ids = assignment.getBrokerIdsList();
     if (ids.size() != replicationFactor
         || ids.isEmpty()
@@ -175,7 +184,7 @@ final class TopicChanges {
     }
     for (int id : ids) {
       BrokerImage broker = image.brokers().get(id);
-      if (broker != null && !broker.isActive()) {
+      if (broker != null && (allowsDrained ? broker.isDecommissioning() : !broker.isActive())) {
         return Decision.refuse(ClusterErrors.brokerDraining(id, broker.stateName()));
       }
     }
@@ -201,7 +210,8 @@ final class TopicChanges {
             old.createTimeMs(),
             old.createdBy(),
             old.growths(),
-            command.hasSources() ? command.getSources() : old.sources()));
+            command.hasSources() ? command.getSources() : old.sources(),
+            old.replicationGoal()));
     return Decision.ok();
   }
 

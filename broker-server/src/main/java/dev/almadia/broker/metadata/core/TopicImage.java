@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param createdBy the principal whose quota it counts for; empty if none
  * @param growths each time that partitions were added, oldest first
  * @param sources where its values came from; null if that was never recorded
+ * @param replicationGoal the higher replication factor that it waits for; 0 if there is none
  */
 public record TopicImage(
     String name,
@@ -41,7 +42,8 @@ public record TopicImage(
     long createTimeMs,
     String createdBy,
     List<Growth> growths,
-    @Nullable SettingSources sources) {
+    @Nullable SettingSources sources,
+    int replicationGoal) {
   /** The name of the number of partitions among the sources. */
   public static final String PARTITIONS = "partitions";
 
@@ -101,7 +103,8 @@ public record TopicImage(
         createTimeMs,
         createdBy,
         growths,
-        null);
+        null,
+        0);
   }
 
   /** Returns the sources after a change that has made a value the topic's own. */
@@ -190,7 +193,8 @@ public record TopicImage(
             createTimeMs,
             createdBy,
             growths.subList(0, kept),
-            sources);
+            sources,
+            replicationGoal);
   }
 
   /** Returns the topic with more partitions and a new etag. */
@@ -211,7 +215,8 @@ public record TopicImage(
         createTimeMs,
         createdBy,
         grown,
-        sourcesWithOwn(PARTITIONS));
+        sourcesWithOwn(PARTITIONS),
+        replicationGoal);
   }
 
   /**
@@ -231,7 +236,8 @@ public record TopicImage(
         createTimeMs,
         createdBy,
         growths,
-        sources);
+        sources,
+        replicationGoal);
   }
 
   /**
@@ -259,15 +265,28 @@ public record TopicImage(
         createTimeMs,
         createdBy,
         growths,
-        sources);
+        sources,
+        replicationGoal);
   }
 
-  /** Returns the topic with another replication factor and a new etag. */
-  TopicImage withReplicationFactor(int changed, long index) {
+  /**
+   * Returns the topic with a replication factor of its own, which ends its goal, and a new etag.
+   */
+  TopicImage withReplicationFactor(int chosen, long index) {
+    return withReplication(chosen, 0, sourcesWithOwn(REPLICATION_FACTOR), index);
+  }
+
+  /** Returns the topic with a factor that is still a default, and a new etag. */
+  TopicImage withReplicationGoal(int factor, int goal, long index) {
+    return withReplication(factor, goal > factor ? goal : 0, sources, index);
+  }
+
+  private TopicImage withReplication(
+      int factor, int goal, @Nullable SettingSources changedSources, long index) {
     return new TopicImage(
         name,
         topicId,
-        changed,
+        factor,
         config,
         labels,
         partitions,
@@ -276,6 +295,7 @@ public record TopicImage(
         createTimeMs,
         createdBy,
         growths,
-        sourcesWithOwn(REPLICATION_FACTOR));
+        changedSources,
+        goal);
   }
 }

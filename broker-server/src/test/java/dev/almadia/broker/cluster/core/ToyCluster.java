@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core;
 
+import com.google.common.collect.Maps;
 import dev.almadia.broker.cluster.core.ClusterActions.HandOver;
 import dev.almadia.broker.core.Commands;
 import dev.almadia.broker.core.Images;
@@ -34,6 +35,7 @@ final class ToyCluster {
   final NavigableSet<Integer> alive = new TreeSet<>();
   MetadataImage image;
   long nowMillis = 1_000_000;
+  long freeBytes = 1 << 30;
   private final NavigableMap<Integer, Long> since = new TreeMap<>();
   private final NavigableMap<Long, GroupConfig> configs = new TreeMap<>();
   private final NavigableMap<Long, Integer> leaders = new TreeMap<>();
@@ -112,6 +114,9 @@ final class ToyCluster {
     groupsFollow();
     ClusterActions actions = controller.turn(image, facts());
     late.addAll(actions.commands());
+    if (late.isEmpty()) {
+      late.addAll(raises());
+    }
     if (!late.isEmpty() || !actions.handOvers().isEmpty()) {
       quietSteps = 0;
     }
@@ -128,6 +133,15 @@ final class ToyCluster {
       }
     }
     alive.retainAll(image.brokers().keySet());
+  }
+
+  /** The raises that are due if each partition with a leader has 1,000 bytes. */
+  List<MetadataCommand> raises() {
+    return ReplicationRaises.next(
+        image,
+        facts(),
+        Maps.transformValues(leaders, _ -> 1_000L),
+        Maps.asMap(alive, _ -> new DiskRelief.Disk(freeBytes, 0, 1 << 30)));
   }
 
   /** Steps until nothing happens any more, or until it should not have taken so long. */

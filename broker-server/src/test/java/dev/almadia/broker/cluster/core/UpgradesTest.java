@@ -27,7 +27,7 @@ class UpgradesTest {
     upgrade(1);
     upgrade(2);
 
-    BrokerError early = Upgrades.finish(image, 1).error();
+    BrokerError early = Upgrades.finish(image, 0, 1).error();
 
     assertThat(early.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
     assertThat(early.message())
@@ -53,7 +53,7 @@ class UpgradesTest {
     upgrade(1);
     upgrade(2);
     upgrade(3);
-    MetadataCommand finish = Upgrades.finish(image, 1).value();
+    MetadataCommand finish = Upgrades.finish(image, 0, 1).value();
     register(2, 0);
 
     BrokerError error = MetadataImages.apply(image, image.revision() + 1, finish).outcome().error();
@@ -97,7 +97,7 @@ class UpgradesTest {
   }
 
   private void finish() {
-    image = Images.apply(image, Upgrades.finish(image, 1).value());
+    image = Images.apply(image, Upgrades.finish(image, 0, 1).value());
   }
 
   private void upgrade(int brokerId) {

@@ -10,6 +10,7 @@ import dev.almadia.simulation.workload.Resenders;
 import dev.almadia.simulation.workload.access.AccessWorkload;
 import dev.almadia.simulation.workload.admin.IdleWorkload;
 import dev.almadia.simulation.workload.admin.NewNamesWorkload;
+import dev.almadia.simulation.workload.admin.ReplicationGoalsWorkload;
 import dev.almadia.simulation.workload.cost.OrdinaryDays;
 import dev.almadia.simulation.workload.group.ExpiringGroupsWorkload;
 import dev.almadia.simulation.workload.group.FullGroupsWorkload;
@@ -172,6 +173,13 @@ public final class Scenarios {
                   "the mix with admin operations; brokers join, leave and lose disks",
                   MEMBERS)
               .with(ClusterHints.members(3, 3, 3, 4, 5))
+              .with(Ending.HEAL_ALL),
+          Scenario.of(
+                  "replica-goals",
+                  "topics take the default replication factor, while brokers join and are drained",
+                  MEMBERS)
+              .withWorkload(ReplicationGoalsWorkload::start)
+              .with(ClusterHints.members(3, 3, 4))
               .with(Ending.HEAL_ALL),
           Scenario.of(
                   "moves",

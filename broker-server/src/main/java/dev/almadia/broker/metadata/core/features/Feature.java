@@ -135,6 +135,10 @@ public enum Feature {
   KAFKA_LISTENERS("kafka-listeners", 5),
   /** The cluster has defaults for new topics, and a topic remembers which of them it took. */
   TOPIC_DEFAULTS("topic-defaults", 5),
+  /**
+   * A default replication factor is a goal, and a new topic may have followers on drained brokers.
+   */
+  REPLICATION_GOALS("replication-goals", 6),
   /** A job's row says whether one of its leases has expired. */
   ISOLATED_JOBS("isolated-jobs", 6),
   /** Jobs that wait for a time are stored packed, and do not count for max_open. */

@@ -14,7 +14,6 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.TopicQuotas;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.internal.v1.AddPartitions;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.CreateTopic;
@@ -32,9 +31,6 @@ import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.UpdateTopicRequest;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
@@ -47,7 +43,7 @@ public final class TopicCommands {
   /** Most partitions of one topic. */
   public static final int TOPIC_PARTITIONS_MAX = 100_000;
 
-  /** Replication factor of a topic that does not say, if there are as many brokers. */
+  /** Replication factor of a topic that does not say, in a cluster without a default. */
   public static final int REPLICATION_FACTOR_DEFAULT = 3;
 
   /** Partitions of the topic that keeps the consumer groups. */
@@ -121,7 +117,7 @@ public final class TopicCommands {
   /**
    * Creates the topic whose partitions keep the consumer groups. Its number of partitions never
    * changes: it says where a Raft group is. Refused while brokers that hold the metadata are not
-   * registered yet: it would have too few replicas for good.
+   * registered yet: it would begin with too few replicas.
    */
   public static Decision<MetadataCommand> createCoordinators(
       MetadataImage image, IntPredicate isReachable, long nowMs) {
@@ -149,38 +145,33 @@ public final class TopicCommands {
       return Decision.refuse(TopicErrors.exists(topic.getTopic()));
     }
     int wanted = Math.min(REPLICATION_FACTOR_DEFAULT, image.metadataGroup().voters().size());
-    int brokers = ReplicaPlacement.activeBrokers(image).size();
+    int brokers = NewReplicas.factorMax(image);
     if (brokers < wanted) {
-      return Decision.refuse(notEnoughBrokers(wanted, brokers));
+      return Decision.refuse(NewReplicas.notEnoughBrokers(wanted, brokers));
     }
-    return place(image, topic, isReachable, nowMs);
+    Topic.Builder replicated = topic.toBuilder();
+    ReplicationGoals.ask(replicated, REPLICATION_FACTOR_DEFAULT);
+    return place(image, replicated.build(), isReachable, nowMs);
   }
 
+  /** A topic without a factor gets as much of its goal as the brokers allow. */
   private static Decision<MetadataCommand> place(
       MetadataImage image, Topic topic, IntPredicate isReachable, long nowMs) {
-    return assign(image, topic.getPartitions(), topic.getReplicationFactor(), isReachable)
-        .map(placed -> command(image, topic, placed, nowMs));
+    int goal = goalOf(topic, image);
+    int factor =
+        goal == 0 ? topic.getReplicationFactor() : Math.min(goal, NewReplicas.factorMax(image));
+    int unmet = goal > factor && Features.isUsed(Feature.REPLICATION_GOALS, image) ? goal : 0;
+    return NewReplicas.assign(image, topic.getPartitions(), factor, isReachable)
+        .map(placed -> command(image, topic, placed, unmet, nowMs));
   }
 
-  /** Chooses the brokers of new partitions; factor 0 asks for the default. */
-  private static Decision<List<Assignment>> assign(
-      MetadataImage image, int partitions, int factor, IntPredicate isReachable) {
-    Set<Integer> active = ReplicaPlacement.activeBrokers(image);
-    NavigableSet<Integer> reachable = new TreeSet<>(active);
-    reachable.removeIf(id -> !isReachable.test(id));
-    int brokers = active.size();
-    int replicationFactor = factor;
-    if (replicationFactor == 0) {
-      replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, brokers);
+  private static int goalOf(Topic topic, MetadataImage image) {
+    if (topic.getReplicationFactor() > 0) {
+      return 0;
     }
-    if (replicationFactor > brokers || brokers == 0) {
-      return Decision.refuse(notEnoughBrokers(Math.max(1, replicationFactor), brokers));
-    }
-    if (reachable.size() <= replicationFactor / 2) {
-      active.removeAll(reachable);
-      return Decision.refuse(tooFewReachable(replicationFactor, reachable, active));
-    }
-    return Decision.accept(ReplicaPlacement.place(image, partitions, replicationFactor, reachable));
+    return topic.getReplicationGoal() > 0
+        ? topic.getReplicationGoal()
+        : ReplicationGoals.defaultFactor(image, 0);
   }
 
   private static Decision<MetadataCommand> placeAsAssigned(
@@ -198,16 +189,17 @@ public final class TopicCommands {
             ? request.getAssignments(0).getBrokerIdsCount()
             : topic.getReplicationFactor();
     return ManualAssignments.check(image, request.getAssignmentsList(), factor, isReachable)
-        .map(assignments -> command(image, topic, assignments, nowMs));
+        .map(assignments -> command(image, topic, assignments, 0, nowMs));
   }
 
   private static MetadataCommand command(
-      MetadataImage image, Topic topic, List<Assignment> assignments, long nowMs) {
+      MetadataImage image, Topic topic, List<Assignment> assignments, int goal, long nowMs) {
     Topic.Builder complete =
         Topic.newBuilder()
             .setTopic(topic.getTopic())
             .setPartitions(topic.getPartitions())
             .setReplicationFactor(assignments.get(0).getBrokerIdsCount())
+            .setReplicationGoal(goal)
             .setConfig(
                 TopicConfigs.withDefaults(
                     TopicConfigs.withRecordLimit(
@@ -263,37 +255,6 @@ public final class TopicCommands {
         : Decision.ok();
   }
 
-  private static BrokerError notEnoughBrokers(int requested, int brokers) {
-    return BrokerError.of(
-        ErrorReason.ERROR_REASON_NOT_ENOUGH_BROKERS,
-        "Replication factor "
-            + requested
-            + " is above the number of active brokers, "
-            + brokers
-            + "; add brokers with --join, or lower it",
-        "requested",
-        requested,
-        "brokers",
-        brokers);
-  }
-
-  private static BrokerError tooFewReachable(
-      int replicationFactor, Set<Integer> reachable, Set<Integer> others) {
-    return BrokerError.of(
-        ErrorReason.ERROR_REASON_NOT_ENOUGH_BROKERS,
-        "Of "
-            + replicationFactor
-            + " replicas a majority must be on brokers that can be reached, and only "
-            + reachable
-            + " can; bring back one of "
-            + others
-            + ", or add brokers with --join",
-        "requested",
-        replicationFactor,
-        "brokers",
-        reachable.size());
-  }
-
   /**
    * Changes a topic. The command names the revision that it was made from, also if the request has
    * no etag, because it carries all settings; refused with ETAG_MISMATCH in that case, the caller
@@ -346,6 +307,19 @@ public final class TopicCommands {
     }
     return Decision.accept(
         MetadataCommand.newBuilder().setTimeMs(nowMs).setUpdateTopic(update).build());
+  }
+
+  /** The update that makes the present replication factor the topic's own. */
+  public static UpdateTopic keepFactor(TopicImage topic) {
+    return UpdateTopic.newBuilder()
+        .setTopic(topic.name())
+        .setExpectedRevision(topic.revision())
+        .setConfig(topic.config())
+        .putAllLabels(topic.labels())
+        .setSources(
+            TopicSources.withOwn(
+                TopicSources.of(Topics.toProto(topic)), TopicImage.REPLICATION_FACTOR))
+        .build();
   }
 
   private static TopicConfig merged(TopicConfig old, TopicConfig wanted, List<String> paths) {
@@ -439,7 +413,7 @@ public final class TopicCommands {
         .then(ok -> checkRoom(image, added, limits.partitionsMax()))
         .then(ok ->
             chosen.isEmpty()
-                ? assign(image, added, factor, limits.isReachable())
+                ? NewReplicas.assign(image, added, factor, limits.isReachable())
                 : ManualAssignments.check(image, chosen, factor, limits.isReachable()));
   }
 

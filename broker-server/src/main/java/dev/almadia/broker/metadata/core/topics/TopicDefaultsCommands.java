@@ -8,7 +8,6 @@ import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.TopicDefaults;
 import dev.almadia.v1.UpdateTopicDefaultsRequest;
@@ -119,14 +118,14 @@ public final class TopicDefaultsCommands {
   /** What an operator should know about these defaults. */
   public static List<String> warnings(TopicDefaults defaults, MetadataImage image) {
     List<String> warnings = new ArrayList<>();
-    int brokers = ReplicaPlacement.activeBrokers(image).size();
+    int brokers = NewReplicas.factorMax(image);
     if (defaults.getReplicationFactor() > brokers) {
       warnings.add(
           "new topics get replication factor "
               + brokers
               + " in place of "
               + defaults.getReplicationFactor()
-              + ", until the cluster has more active brokers");
+              + ", until the cluster has more brokers");
     }
     if (TopicCompaction.isOn(defaults.getConfig())) {
       warnings.add(

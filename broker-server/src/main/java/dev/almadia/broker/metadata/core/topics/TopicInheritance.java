@@ -5,7 +5,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.SettingSources;
 import dev.almadia.v1.Tiering;
@@ -69,7 +68,7 @@ public final class TopicInheritance {
     if (request.getAssignmentsCount() > 0) {
       next.own.addAll(TopicSources.COUNTS);
     } else {
-      next.takeCounts(asked, ReplicaPlacement.activeBrokers(image).size());
+      next.takeCounts(asked);
     }
     for (String name : defaults.getKafkaConfigsMap().keySet()) {
       String label = TopicLabels.KAFKA_PREFIX + name;
@@ -92,7 +91,7 @@ public final class TopicInheritance {
     return request.toBuilder().setTopic(next.result()).build();
   }
 
-  private void takeCounts(SettingSources asked, int brokers) {
+  private void takeCounts(SettingSources asked) {
     if (topic.getPartitions() != 0 && !asked.getClusterList().contains(TopicImage.PARTITIONS)) {
       own.add(TopicImage.PARTITIONS);
     } else if (defaults.getPartitions() > 0) {
@@ -103,7 +102,7 @@ public final class TopicInheritance {
         && !asked.getClusterList().contains(TopicImage.REPLICATION_FACTOR)) {
       own.add(TopicImage.REPLICATION_FACTOR);
     } else if (defaults.getReplicationFactor() > 0) {
-      topic.setReplicationFactor(Math.min(defaults.getReplicationFactor(), brokers));
+      ReplicationGoals.ask(topic, defaults.getReplicationFactor());
       cluster.add(TopicImage.REPLICATION_FACTOR);
     }
   }

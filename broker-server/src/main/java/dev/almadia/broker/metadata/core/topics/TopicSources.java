@@ -61,6 +61,15 @@ public final class TopicSources {
         .build();
   }
 
+  /** The sources after a request has chosen a value. */
+  public static SettingSources withOwn(SettingSources sources, String name) {
+    return SettingSources.newBuilder()
+        .addAllOwn(
+            Stream.concat(sources.getOwnList().stream(), Stream.of(name)).distinct().toList())
+        .addAllCluster(sources.getClusterList().stream().filter(one -> !one.equals(name)).toList())
+        .build();
+  }
+
   private static boolean isSame(String name, Topic one, Topic other) {
     return switch (name) {
       case TopicImage.PARTITIONS -> one.getPartitions() == other.getPartitions();

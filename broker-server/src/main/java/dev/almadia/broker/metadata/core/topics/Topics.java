@@ -19,6 +19,7 @@ public final class Topics {
         .setTopic(image.name())
         .setPartitions(image.partitions().size())
         .setReplicationFactor(image.replicationFactor())
+        .setReplicationGoal(image.replicationGoal())
         .setConfig(image.config())
         .putAllLabels(image.labels())
         .setTopicId(image.topicId())
