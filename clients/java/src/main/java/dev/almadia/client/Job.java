@@ -25,7 +25,7 @@ public final class Job {
   private final OutputLedger output;
 
   /** Stands for the job in the ledger, which must not keep the record in memory. */
-  private final Object token = new Object();
+  private final OutputLedger.JobToken token = new OutputLedger.JobToken();
 
   /** The ledger's mark when the handler began. */
   private volatile long beginMark;

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * ends all open runs. A run is forgotten once its records are <i>settled</i>: stored or failed.
  */
 final class OutputLedger {
+  /** Stands for a job, without holding its record. */
+  static final class JobToken {}
+
   /** The records of one producer. */
   final class Account {
     /** Null for a transaction, which counts as one record. */
@@ -98,10 +101,13 @@ final class OutputLedger {
       return failures;
     }
 
-    /** Whether it counts for a job. For a commit, which has no job, every run counts. */
+    /**
+     * Whether it counts for a job. Only the run of another job does not, because a thread that has
+     * polled a consumer may work for any job. For a commit, which has no job, every run counts.
+     */
     @SuppressWarnings("ReferenceEquality")
     boolean concerns(@Nullable Object asking) {
-      return asking == null || job == null || job == asking;
+      return asking == null || !(job instanceof JobToken) || job == asking;
     }
   }
 

@@ -55,6 +55,25 @@ class OutputLedgerTest {
   }
 
   @Test
+  void anAcceptIgnoresOnlyTheRecordsOfOtherJobs() {
+    var job = new OutputLedger.JobToken();
+    try {
+      OutputLedger.setCurrentJob(new OutputLedger.JobToken());
+      var unused = queue();
+      assertThat(ledger.stored(0, ledger.mark(), job)).isCompleted();
+
+      OutputLedger.setCurrentJob("the partition that this thread has polled last");
+      var record = queue();
+      var accept = ledger.stored(0, ledger.mark(), job);
+      assertThat(accept).isNotDone();
+      fail(record, "too large");
+      assertThat(accept).isCompletedExceptionally();
+    } finally {
+      OutputLedger.setCurrentJob(null);
+    }
+  }
+
+  @Test
   void aRecordThatFollowsSettledOnesIsAwaitedToo() {
     store(queue());
     var unused = queue();
