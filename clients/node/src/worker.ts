@@ -205,7 +205,8 @@ export class Worker {
     }
     const { emptyReason, hasLosses } = answer;
     if (emptyReason === pb.QueueEmptyReason.QUEUE_EMPTY_REASON_LAST_DELIVERY) this.yieldEnd = performance.now() + YIELD_MS;
-    else if (this.isBusy || hasLosses) return;
+    // A job that has ended since the request may have left more work in the queue.
+    else if (request.busy || this.isBusy || hasLosses) return;
     else if (untilEmpty && emptyReason === pb.QueueEmptyReason.QUEUE_EMPTY_REASON_CAUGHT_UP) this.stop();
     else if (performance.now() >= this.busyTime + idleTimeoutMs) this.stop();
   }

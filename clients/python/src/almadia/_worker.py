@@ -255,7 +255,7 @@ class WorkerCore(abc.ABC):
         self._has_received, self._failures, self._first_deadline, self._missing_time = True, 0, math.inf, math.inf
         if not self._stalled:
             self._outage.end()
-        self._take(answer)
+        self._take(answer, is_busy)
 
     def _may_retry(self, error: AlmadiaError) -> bool:
         """Once a broker has answered, the address is right, and every worker outlasts any outage."""
@@ -267,7 +267,8 @@ class WorkerCore(abc.ABC):
             self._first_deadline = math.inf
         return error.is_temporary and now < self._first_deadline
 
-    def _take(self, answer: pb.ReceiveResponse) -> None:
+    def _take(self, answer: pb.ReceiveResponse, was_busy: bool) -> None:
+        """A job that was held at the request may have left more work in the queue since, so that answer ends no worker."""
         now = time.monotonic()
         for leased in answer.records:
             job = Job(self._queue, leased, answer)
@@ -283,7 +284,7 @@ class WorkerCore(abc.ABC):
                 self._operations.start(self._handle(job))
         if answer.empty_reason == pb.QUEUE_EMPTY_REASON_LAST_DELIVERY:
             self._drain_time = now + POLL_SECONDS
-        elif not self._unsettled and not answer.losses and (
+        elif not was_busy and not self._unsettled and not answer.losses and (
                 now >= self._busy_time + self._idle_timeout or
                 self._until_empty and answer.empty_reason == pb.QUEUE_EMPTY_REASON_CAUGHT_UP):
             self.stop()

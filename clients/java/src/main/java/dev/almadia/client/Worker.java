@@ -240,7 +240,8 @@ public final class Worker implements AutoCloseable {
         log.idle(reason, answer.getAdvice());
       }
       if (options.untilEmpty() && reason == QueueEmptyReason.QUEUE_EMPTY_REASON_CAUGHT_UP) {
-        if (isIdle()) {
+        // A job that has ended since the request may have left more work in the queue.
+        if (!isBusy) {
           return;
         }
         awaitIdleBriefly();
