@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
+import com.google.common.collect.Maps;
 import com.google.common.primitives.Ints;
 import com.sun.management.OperatingSystemMXBean;
 import io.smallrye.config.PropertiesConfigSource;
@@ -9,24 +10,21 @@ import io.smallrye.config.SmallRyeConfigBuilder;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the configuration. In rising precedence, the sources are defaults, a YAML file, {@code
  * ALMADIA_…} environment variables and the command line.
  *
- * <p>Unknown keys are refused, because an ignored typo would silently leave a setting unchanged. In
- * a file, a key that resembles no setting only causes a warning: after a downgrade, it may belong
- * to the newer version. {@code ALMADIA_} variables that resemble no setting belong to the launcher
- * or the command line.
+ * <p>Each key and variable is obeyed or refused, before the data directory is opened. {@link
+ * UnknownNames} has the rule.
  */
 public final class ConfigLoader {
   private static final long FULL_SIZES_MEBIBYTES = 2048;
@@ -36,7 +34,7 @@ public final class ConfigLoader {
 
   private ConfigLoader() {}
 
-  /** Loads and validates, without warnings about ignored keys. */
+  /** Loads and validates, without the warnings of a roll-back. */
   public static BrokerConfig load(@Nullable Path file, Map<String, String> overrides)
       throws ConfigException {
     return load(file, overrides, warning -> {});
@@ -47,13 +45,26 @@ public final class ConfigLoader {
    *
    * @param file YAML file, null if there is none
    * @param overrides keys as in {@link Setting}, without dashes in front
-   * @param warnings hears of each key that is passed over, in a line
+   * @param warnings hears of each name that a roll-back passes over, in a line
    * @throws ConfigException naming key, source and what is wrong
    */
   public static BrokerConfig load(
       @Nullable Path file, Map<String, String> overrides, Consumer<String> warnings)
       throws ConfigException {
     return load(file, overrides, System.getenv(), memoryBytes(), warnings);
+  }
+
+  /**
+   * Loads the settings of a broker for a test or a demo. The environment is that of the user's
+   * application, so a variable that is no setting is not refused.
+   */
+  public static BrokerConfig loadForTests(Map<String, String> overrides) throws ConfigException {
+    return load(null, overrides, acceptedOf(System.getenv()));
+  }
+
+  static Map<String, String> acceptedOf(Map<String, String> environment) {
+    return Maps.filterEntries(
+        environment, one -> UnknownNames.isAccepted(one.getKey(), one.getValue()));
   }
 
   static BrokerConfig load(
@@ -72,20 +83,35 @@ public final class ConfigLoader {
     SmallRyeConfigBuilder builder = new SmallRyeConfigBuilder().addDefaultInterceptors();
     builder.withSources(new PropertiesConfigSource(defaults(memoryBytes), "default", 1));
     builder.withSources(new PropertiesConfigSource(others(environment), "environment", 2));
-    if (file != null) {
-      Map<String, String> settings = translated(ConfigFile.read(file), file.toString());
-      passOver(settings.keySet(), file, warnings);
-      checkKeys(settings.keySet(), file.toString());
-      builder.withSources(new PropertiesConfigSource(settings, file.toString(), 200));
-    }
-    checkVariables(environment, warnings);
-    builder.withSources(
-        new PropertiesConfigSource(variables(environment), "environment variables", 300));
+    String fileName = String.valueOf(file);
+    Map<String, String> settings =
+        file == null ? Map.of() : translated(ConfigFile.read(file), fileName);
+    Map<String, String> variables = variables(environment);
     Map<String, String> options = translated(overrides, "command line");
-    checkKeys(options.keySet(), "command line");
+    builder.withSources(new PropertiesConfigSource(settings, fileName, 200));
+    builder.withSources(new PropertiesConfigSource(variables, "environment variables", 300));
     builder.withSources(new PropertiesConfigSource(options, "command line", 400));
     SmallRyeConfig config = builder.build();
+
+    UnknownNames unknown = new UnknownNames(namesInData(config), warnings);
+    unknown.checkKeys(settings, fileName);
+    unknown.checkVariables(
+        environment, Stream.of(settings, variables, options).flatMap(one -> one.values().stream()));
+    unknown.checkKeys(options, "command line");
+    unknown.refuseAny();
     return ConfigValues.read(config);
+  }
+
+  /** If the setting {@code data} is missing or wrong, {@link ConfigValues} says so. */
+  private static Set<String> namesInData(SmallRyeConfig config) {
+    try {
+      return config
+          .getOptionalValue(Setting.DATA.key(), String.class)
+          .map(data -> KnownNames.in(Path.of(data.strip())))
+          .orElse(Set.of());
+    } catch (IllegalArgumentException | NoSuchElementException _) {
+      return Set.of();
+    }
   }
 
   /** The settings of one source, with ours in place of Kafka's. */
@@ -107,17 +133,6 @@ public final class ConfigLoader {
           source + " has both " + RETENTION_MINUTES + " and " + key + "; remove one of them");
     }
     return ours;
-  }
-
-  /** Removes keys that may belong to a newer version, with a warning. */
-  private static void passOver(Set<String> keys, Path file, Consumer<String> warnings) {
-    for (String key : List.copyOf(keys)) {
-      if (Setting.of(key).isEmpty() && Setting.mistyped(key).isEmpty()) {
-        keys.remove(key);
-        warnings.accept(
-            "key " + oneLine(key) + " in " + file + " is ignored: this version does not know it");
-      }
-    }
   }
 
   /**
@@ -154,54 +169,6 @@ public final class ConfigLoader {
       defaults.put(Setting.BLOCK_CACHE_BYTES.key(), Math.max(8, mebibytes / 32) + "MiB");
     }
     return defaults;
-  }
-
-  private static void checkKeys(Iterable<String> keys, String source) throws ConfigException {
-    for (String key : keys) {
-      if (Setting.of(key).isEmpty()) {
-        String hint =
-            Setting.near(key)
-                .or(() -> Setting.mistyped(key))
-                .map(near -> "; did you mean " + near.key() + "?")
-                .orElse("");
-        throw new ConfigException("unknown key " + oneLine(key) + " in " + source + hint);
-      }
-    }
-  }
-
-  /**
-   * A variable that resembles a later setting may be older than it, and must not stop an upgrade.
-   */
-  private static void checkVariables(Map<String, String> environment, Consumer<String> warnings)
-      throws ConfigException {
-    for (String name : environment.keySet()) {
-      Optional<Setting> near = nearVariable(name);
-      if (near.isPresent() && !near.get().variable().equals(name)) {
-        String problem =
-            "unknown environment variable "
-                + oneLine(name)
-                + "; did you mean "
-                + near.get().variable()
-                + "?";
-        if (!near.get().isAddedLater()) {
-          throw new ConfigException(problem);
-        }
-        warnings.accept(problem);
-      }
-    }
-  }
-
-  /** A variable is taken for a typo only if it is very near: others use the prefix too. */
-  private static Optional<Setting> nearVariable(String name) {
-    if (!name.startsWith("ALMADIA_")) {
-      return Optional.empty();
-    }
-    String key = name.substring("ALMADIA_".length()).replace('_', '-').toLowerCase(Locale.ROOT);
-    if (key.length() < 2 * Setting.TYPO_CHARS + 1 && Setting.of(key).isEmpty()) {
-      return Optional.empty();
-    }
-    return Setting.near(key)
-        .filter(near -> Setting.distance(key, near.key()) <= Setting.TYPO_CHARS);
   }
 
   private static Map<String, String> variables(Map<String, String> environment) {

@@ -9,6 +9,7 @@ import dev.almadia.broker.config.Endpoint;
 import dev.almadia.broker.config.FileBudget;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.KafkaConfig;
+import dev.almadia.broker.config.KnownNames;
 import dev.almadia.broker.config.Version;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.StartupException;
@@ -292,6 +293,7 @@ public final class Broker {
     Defects.Scope scope = broker.defects.attach();
     try (scope) {
       broker.open();
+      KnownNames.keep(directory);
       return broker;
     } catch (StartupException | RuntimeException e) {
       broker.kill();

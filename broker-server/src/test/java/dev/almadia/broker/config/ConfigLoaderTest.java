@@ -8,9 +8,7 @@ import dev.almadia.storage.objects.S3Options;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,24 +82,6 @@ class ConfigLoaderTest {
     assertThatThrownBy(() -> ConfigLoader.load(file, LEAST, Map.of()))
         .isInstanceOf(ConfigException.class)
         .hasMessage("unknown key brokerid in " + file + "; did you mean broker-id?");
-  }
-
-  /** Somebody goes back to this version: it has to start with the file of the newer one. */
-  @Test
-  void aKeyOfANewerVersionIsToldAndPassedOver() throws Exception {
-    Path file = folder.resolve("almadia.yaml");
-    Files.writeString(file, "zone: a\nmqtt-listen: 127.0.0.1:9092\nsecurity:\n  users: x\n");
-    List<String> warnings = new ArrayList<>();
-
-    BrokerConfig config = ConfigLoader.load(file, LEAST, warnings::add);
-
-    assertThat(config.zone()).isEqualTo("a");
-    assertThat(warnings)
-        .containsExactly(
-            "key mqtt-listen in " + file + " is ignored: this version does not know it",
-            "key security.users in " + file + " is ignored: this version does not know it");
-    assertThatThrownBy(() -> ConfigLoader.load(null, with("mqtt-listen", "x"), Map.of()))
-        .hasMessageStartingWith("unknown key mqtt-listen in command line");
   }
 
   /** Without this rule an older version would take a newer setting for a typo, and not start. */
@@ -309,20 +289,6 @@ class ConfigLoaderTest {
     assertThatThrownBy(() -> ConfigLoader.load(null, LEAST, Map.of("ALMADIA_HTTP_LISTN", "off")))
         .hasMessage(
             "unknown environment variable ALMADIA_HTTP_LISTN; did you mean ALMADIA_HTTP_LISTEN?");
-  }
-
-  @Test
-  void aVariableThatResemblesALaterSettingOnlyWarns() throws Exception {
-    List<String> warnings = new ArrayList<>();
-    ConfigLoader.load(null, LEAST, Map.of("ALMADIA_HTTP_HOST", "x"), Long.MAX_VALUE, warnings::add);
-    assertThat(warnings)
-        .containsExactly(
-            "unknown environment variable ALMADIA_HTTP_HOST; did you mean ALMADIA_HTTP_HOSTS?");
-  }
-
-  @Test
-  void everySettingBeyondTheReleasedOnesIsMarked() {
-    assertThat(Setting.values()).filteredOn(setting -> !setting.isAddedLater()).hasSize(31);
   }
 
   @ParameterizedTest

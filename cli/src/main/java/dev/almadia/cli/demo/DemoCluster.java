@@ -126,7 +126,7 @@ public final class DemoCluster {
     settings.put("block-cache-bytes", "16MiB");
     settings.putAll(overrides);
     try {
-      Broker broker = Broker.start(ConfigLoader.load(null, settings), onFatal);
+      Broker broker = Broker.start(ConfigLoader.loadForTests(settings), onFatal);
       brokers.put(id, broker);
       return broker;
     } catch (ConfigException | StartupException e) {

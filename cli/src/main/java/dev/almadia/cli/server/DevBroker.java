@@ -14,9 +14,12 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code server --dev} adds to a broker. */
@@ -25,20 +28,38 @@ final class DevBroker {
 
   private @Nullable Path temporary;
 
-  /** The defaults for development, under the settings of the command line. */
+  /** The defaults for development, under the variables and the command line. */
   synchronized Map<String, String> settings(
       Map<String, String> given, Map<String, String> environment, boolean forTests)
       throws IOException {
-    // A test's broker is always new, whatever the developer's shell has set.
-    String variable = forTests ? null : environment.get(Setting.DATA.variable());
-    String named = given.getOrDefault("data", variable);
+    // A test's broker is always new and has free ports, whatever the developer's shell has set.
+    Map<String, String> chosen = forTests ? new HashMap<>() : variables(environment);
+    chosen.putAll(given);
+    String named = chosen.get(Setting.DATA.key());
     temporary = named == null ? Files.createTempDirectory("almadia-dev-") : null;
     Path data = named == null ? Objects.requireNonNull(temporary) : Path.of(named);
     Map<String, String> settings =
         forTests ? DevSettings.atFreePorts(List.of(data)).get(0) : DevSettings.atUsualPorts(data);
-    settings.putAll(given);
+    settings.putAll(chosen);
     DevSettings.formCluster(List.of(settings));
     return settings;
+  }
+
+  /**
+   * The variables for which development has other defaults. Those are passed as options, so they
+   * would hide the variables.
+   */
+  private static Map<String, String> variables(Map<String, String> environment) {
+    Set<String> hidden = new HashSet<>(DevSettings.atUsualPorts(Path.of("")).keySet());
+    hidden.add(Setting.INITIAL_BROKERS.key());
+    Map<String, String> values = new HashMap<>();
+    for (Setting setting : Setting.values()) {
+      String value = environment.getOrDefault(setting.variable(), "");
+      if (hidden.contains(setting.key()) && !value.isEmpty()) {
+        values.put(setting.key(), value);
+      }
+    }
+    return values;
   }
 
   /** Waits until the broker serves, and says where. */

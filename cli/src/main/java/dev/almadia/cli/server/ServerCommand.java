@@ -203,7 +203,9 @@ public final class ServerCommand extends ConsoleCommand {
 
   private BrokerConfig load(Map<String, String> overrides) {
     try {
-      return ConfigLoader.load(file, overrides, this::warn);
+      return forTests
+          ? ConfigLoader.loadForTests(overrides)
+          : ConfigLoader.load(file, overrides, this::warn);
     } catch (ConfigException e) {
       throw CliException.usage(
           e.getMessage()

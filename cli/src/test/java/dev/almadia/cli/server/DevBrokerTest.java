@@ -27,6 +27,21 @@ class DevBrokerTest {
   }
 
   @Test
+  void aVariableOverridesADefaultOfDevelopmentAndAnOptionOverridesBoth() throws IOException {
+    Map<String, String> environment =
+        Map.of(
+            "ALMADIA_DATA", volume.toString(),
+            "ALMADIA_KAFKA_LISTEN", "off",
+            "ALMADIA_BROKER_ID", "7",
+            "ALMADIA_AUTO_CREATE_PARTITIONS", "0");
+
+    assertThat(new DevBroker().settings(Map.of("auto-create-partitions", "4"), environment, false))
+        .containsEntry("kafka-listen", "off")
+        .containsEntry("initial-brokers", "7=127.0.0.1:9401")
+        .containsEntry("auto-create-partitions", "4");
+  }
+
+  @Test
   void theBrokerOfATestLeavesThatDirectoryAlone() throws IOException {
     assertThat(dataOf(true)).doesNotStartWith(volume.toString());
   }

@@ -120,7 +120,7 @@ public final class AlmadiaExtension
         running.put(
             brokerId,
             Broker.start(
-                ConfigLoader.load(null, settingsOf(brokerId)),
+                ConfigLoader.loadForTests(settingsOf(brokerId)),
                 (broker, cause) -> fatal.compareAndSet(null, cause)));
       } catch (ConfigException | StartupException e) {
         throw new IllegalStateException(
