@@ -19,6 +19,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.FileRegion;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -228,7 +229,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    execute(() -> fail(cause));
+    execute(() -> {
+      switch (cause) {
+        // Netty opens the file of a response only when it sends it.
+        case FileNotFoundException missing ->
+            fail(new Refusal(Refusal.Reason.NOT_SERVING, "cannot send " + missing.getMessage()));
+        // Only an exception from the socket means that the client has left.
+        case IOException _ -> close();
+        case DecoderException _ -> fail(new Refusal(Refusal.Reason.UNAUTHENTICATED, "TLS failed"));
+        default -> fail(cause);
+      }
+    });
   }
 
   private void advanceLater() {
@@ -421,7 +432,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
           api == null
               ? handshake(request.body())
               : api.handler().handle(exchange, request.body().data());
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
+      // The JDK's native methods can throw an undeclared IOException, and it needs an answer too.
       response = CompletableFuture.failedFuture(e);
     } finally {
       named.detach(outer);
@@ -596,16 +608,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void fail(Throwable cause) {
-    if (!(cause instanceof IOException || cause instanceof DecoderException)) {
-      Defects.current().report("a Kafka connection", cause);
-    }
+    Defects.current().report("a Kafka connection", cause);
     if (isClosed) {
       return;
     }
     if (cause instanceof Refusal refusal) {
       port.onRefused(this, refusal);
-    } else if (cause instanceof DecoderException) {
-      port.onRefused(this, new Refusal(Refusal.Reason.UNAUTHENTICATED, "TLS failed"));
     } else if (Defects.isExpected(cause)) {
       Defects.current().reportLost("a Kafka connection", cause);
     }

@@ -12,6 +12,7 @@ import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.metrics.Defects;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.TestPort;
 import dev.almadia.kafka.api.Api;
@@ -21,6 +22,8 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -135,6 +138,60 @@ class KafkaPortTest {
 
   private static void until(Callable<Boolean> condition) {
     await().until(condition);
+  }
+
+  @Test
+  void anIoExceptionOfAHandlerFailsItsRequestAndIsAnIncident() throws Exception {
+    Defects defects = startWithFailingHeartbeats();
+
+    HeartbeatResponseData response = connect().call(new HeartbeatRequestData());
+
+    assertThat(response.errorCode()).isEqualTo(Errors.UNKNOWN_SERVER_ERROR.code());
+    assertThat(defects.incidents()).extracting("cause.message").containsExactly("handler");
+  }
+
+  @Test
+  void onlyAnIoExceptionFromTheSocketMeansThatTheClientHasLeft() throws Exception {
+    host.charge =
+        new Charge() {
+          @Override
+          public long waitMs() {
+            throw undeclared(new IOException("quota"));
+          }
+        };
+    Defects defects = startWithFailingHeartbeats();
+    try (Socket resetting = new Socket(InetAddress.getLoopbackAddress(), port.port())) {
+      resetting.setSoLinger(true, 0);
+      until(() -> port.connections() == 1);
+    }
+    until(() -> port.connections() == 0);
+    RawClient client = connect();
+
+    client.send(new HeartbeatRequestData(), 0);
+
+    assertThat(client.isClosedByBroker()).isTrue();
+    assertThat(defects.incidents()).extracting("cause.message").containsExactly("quota");
+  }
+
+  private Defects startWithFailingHeartbeats() throws IOException {
+    var defects = new Defects((_, _) -> {});
+    Api failing =
+        Api.forAnyPrincipal(
+            HeartbeatRequestData.class,
+            (_, _) -> {
+              throw undeclared(new IOException("handler"));
+            });
+    Defects.Scope scope = defects.attach();
+    try (scope) {
+      port = host.start(List.of(failing), TestPort.limits(64 * MIB));
+    }
+    return defects;
+  }
+
+  /** Throws as a native method of the JDK can. */
+  @SuppressWarnings("unchecked")
+  private static <E extends Exception> RuntimeException undeclared(Exception thrown) throws E {
+    throw (E) thrown;
   }
 
   private RawClient connect() throws IOException {

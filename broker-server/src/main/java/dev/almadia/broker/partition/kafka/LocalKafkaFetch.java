@@ -209,7 +209,8 @@ final class LocalKafkaFetch {
       return bounds(view, SegmentList.EMPTY).build();
     } catch (StoreException e) {
       return failed(partition.errorOf(e));
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
+      // An undeclared IOException must also fail only its partition, and count as an incident.
       return failed(Async.errorOf(e));
     }
   }
