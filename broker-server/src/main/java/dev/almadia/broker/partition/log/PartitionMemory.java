@@ -59,6 +59,12 @@ public final class PartitionMemory {
 
   private static final int ENTRY_BYTES = 1024;
 
+  /** A Kafka producer expires after so long without a write: Kafka's producer.id.expiration.ms. */
+  private static final long KAFKA_IDLE_MS = TimeUnit.DAYS.toMillis(1);
+
+  /** The first expired producer stays so much longer, so that one entry removes many. */
+  private static final long EXPIRY_DELAY_MS = TimeUnit.MINUTES.toMillis(10);
+
   /**
    * The heap that an entry would add.
    *
@@ -86,6 +92,8 @@ public final class PartitionMemory {
   private volatile long evictableBytes;
   private volatile long oldestUseMs = Long.MAX_VALUE;
   private volatile int namedCount;
+  private volatile boolean nearsKafkaLimit;
+  private volatile long oldestExpirableUseMs = Long.MAX_VALUE;
 
   PartitionMemory(LocalPartitions shared, long raftGroupId) {
     this.shared = shared;
@@ -104,6 +112,8 @@ public final class PartitionMemory {
       evictableBytes = machine.producers().evictableBytes();
       oldestUseMs = machine.producers().oldestUseMs();
       namedCount = machine.producers().namedCount();
+      nearsKafkaLimit = machine.producers().nearsKafkaLimit();
+      oldestExpirableUseMs = machine.producers().oldestExpirableUseMs();
       producers.count(machine.owners().getProducers(), machine.producerBytes());
       transactions.count(machine.owners().getTransactions(), machine.transactionBytes());
     });
@@ -152,6 +162,7 @@ public final class PartitionMemory {
     return Decision.accept(() -> {
       ofProducers.close();
       ofTransactions.close();
+      liftKafkaLimit();
       recordOwners();
       if (isEvictable && growth.producerBytes() > 0) {
         shared.eviction.turn();
@@ -216,7 +227,9 @@ public final class PartitionMemory {
       producers.clearVotes();
       transactions.clearVotes();
     } else if (topic != null && isEnabled()) {
+      liftKafkaLimit();
       recordOwners();
+      expireKafkaProducers();
       if (broker.nanoTime() - lastEvictionNanos >= pauseNanos && needsEviction()) {
         lastEvictionNanos = broker.nanoTime();
         proposeAlone((place, machine) -> draftEviction(topic, place, machine));
@@ -278,6 +291,25 @@ public final class PartitionMemory {
     return transactions.bytes() > 0
         && (transactions.lacksRoomFor(RESENDS_PERCENT)
             || shared.pressure.isAmongLargest(transactions.owner()));
+  }
+
+  /** Replicas of earlier versions keep only the newest Kafka producers, so an entry must say it. */
+  private void liftKafkaLimit() {
+    if (nearsKafkaLimit && Features.isUsed(Feature.KAFKA_PRODUCER_EXPIRY, broker.image())) {
+      proposeAlone((_, machine) ->
+          controlOf(
+              StateEviction.newBuilder()
+                  .setLiftsKafkaLimit(machine.producers().nearsKafkaLimit())));
+    }
+  }
+
+  private void expireKafkaProducers() {
+    long untilMs = broker.wallMillis() - KAFKA_IDLE_MS;
+    if (oldestExpirableUseMs <= untilMs - EXPIRY_DELAY_MS) {
+      proposeAlone((_, machine) ->
+          controlOf(
+              StateEviction.newBuilder().addAllProducerIds(machine.producers().expired(untilMs))));
+    }
   }
 
   private void recordOwners() {

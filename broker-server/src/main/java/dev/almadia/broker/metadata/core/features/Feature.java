@@ -143,6 +143,10 @@ public enum Feature {
   ISOLATED_JOBS("isolated-jobs", 6),
   /** Jobs that wait for a time are stored packed, and do not count for max_open. */
   PARKED_JOBS("parked-jobs", 6),
+  /** A partition keeps any number of Kafka producers, until they expire or memory is short. */
+  KAFKA_PRODUCER_EXPIRY("kafka-producer-expiry", 6),
+  /** A Kafka group remembers which partitions a topic had at its first commit there. */
+  KAFKA_TOPIC_STARTS("kafka-topic-starts", 6),
   /** A group's offset records from where the group needs tombstones. */
   MISSED_DELETES("missed-deletes", 6);
 

@@ -48,7 +48,7 @@ public final class FrozenLimits {
 
   /**
    * Transient producers that a partition remembers. It remembers as many Kafka producers beside
-   * them.
+   * them, until an entry lifts that limit.
    */
   public static final int TRANSIENT_PRODUCERS_MAX = 1_000;
 

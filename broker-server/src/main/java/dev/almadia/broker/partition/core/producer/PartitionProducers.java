@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ public final class PartitionProducers {
 
   /** Fewer states above {@link #RUNS_KEPT} are not worth an entry. */
   private static final int LONG_STATES_MIN = 16;
+
+  /** Keeps an eviction's entry near half a MiB. Later entries name the other producers. */
+  private static final int EVICTED_AT_ONCE_MAX = 20_000;
 
   /**
    * A pending entry.
@@ -196,7 +200,7 @@ public final class PartitionProducers {
     table.fence(KafkaProducers.nameOf(producerId), epoch, appendMs);
   }
 
-  /** Kafka's applied producers, by name. */
+  /** The newest applied Kafka producers and those with an open transaction, by name. */
   public Map<String, ProducerState> kafka() {
     return table.kafka();
   }
@@ -274,7 +278,26 @@ public final class PartitionProducers {
 
   /** The producers that may be evicted, and have not been active after this time. */
   public List<String> idle(long untilMs) {
-    return table.idle(untilMs).filter(id -> !isPending(id)).toList();
+    return toEvict(table.idle(untilMs));
+  }
+
+  /** The Kafka producers that may expire, and have not been active after this time. */
+  public List<String> expired(long untilMs) {
+    return toEvict(table.expired(untilMs));
+  }
+
+  private List<String> toEvict(Stream<String> producerIds) {
+    return producerIds.filter(id -> !isPending(id)).limit(EVICTED_AT_ONCE_MAX).toList();
+  }
+
+  /** When the next Kafka producer to expire was active; the maximum without one. */
+  public long oldestExpirableUseMs() {
+    return table.oldestExpirableUseMs();
+  }
+
+  /** Whether the leader should lift the limit on the number of Kafka producers now. */
+  public boolean nearsKafkaLimit() {
+    return table.nearsKafkaLimit();
   }
 
   /** When the longest idle transient or Kafka producer was active; the maximum without one. */

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * recognized. Only the newest transient producers are kept. That is safe because they must be
  * opened before they write, so an evicted one is refused. Their limit must not be a setting, or
  * replicas would diverge.
+ *
+ * <p>A Kafka producer is not opened, so the resend of an evicted one is stored again. Their number
+ * has the same limit only until the leader lifts it, which it does long before the table is full.
+ * From then on they go only by the entries that name them: for their age, or for lack of memory.
  */
 final class ProducerTable {
   /** The heap of an evictable producer's objects, without its name and state. */
@@ -32,6 +36,12 @@ final class ProducerTable {
 
   /** What a state is expected to take once its producer has written. */
   private static final int STATE_BYTES = 48;
+
+  /** The limit is lifted at this fraction of it, so that few partitions need that entry. */
+  private static final int LIFT_DIVISOR = 10;
+
+  /** Bounds the answer to DescribeProducers, beside the producers with an open transaction. */
+  private static final int DESCRIBED_MAX = 10_000;
 
   /**
    * A transient or Kafka producer.
@@ -54,6 +64,11 @@ final class ProducerTable {
 
   /** The highest id of an evicted Kafka producer; -1 if there is none. Ids rise with time. */
   private long kafkaEvictedMax = -1;
+
+  private boolean isKafkaLimitLifted;
+
+  /** The most Kafka producers that an eviction has found since their map was made. */
+  private int kafkaPeak;
 
   /** Tells the Kafka producers that have an open transaction. They are not evicted. */
   private final LongPredicate isOpen;
@@ -202,10 +217,15 @@ final class ProducerTable {
     }
   }
 
-  /** Kafka's producers, by name. */
+  /** The newest Kafka producers and those with an open transaction, by name. */
   Map<String, ProducerState> kafka() {
     Map<String, ProducerState> states = new LinkedHashMap<>();
-    kafka.forEach((id, one) -> states.put(id, ProducerTableCodec.stateOf(one.state())));
+    int left = kafka.size();
+    for (Map.Entry<String, Evictable> one : kafka.entrySet()) {
+      if (left-- <= DESCRIBED_MAX || !mayEvict(one.getKey())) {
+        states.put(one.getKey(), ProducerTableCodec.stateOf(one.getValue().state()));
+      }
+    }
     return states;
   }
 
@@ -217,7 +237,7 @@ final class ProducerTable {
     } else {
       Map<String, Evictable> kind = kindOf(producerId);
       Evictable before = kind.remove(producerId);
-      if (before == null) {
+      if (before == null && isLimited(producerId)) {
         makeRoom(kind);
       }
       Evictable after = new Evictable(encoded, dated(entryMs));
@@ -235,6 +255,16 @@ final class ProducerTable {
   private static int countOfLong(ProducerState state) {
     int longest = Math.max(state.runs().size(), state.complete().size());
     return longest > PartitionProducers.RUNS_KEPT ? 1 : 0;
+  }
+
+  /** Whether this transient or Kafka producer replaces another in a full table. */
+  private boolean isLimited(String evictableId) {
+    return !isKafkaLimitLifted || isTransient(evictableId);
+  }
+
+  /** Whether the leader should lift the limit of Kafka producers now. */
+  boolean nearsKafkaLimit() {
+    return !isKafkaLimitLifted && kafka.size() >= transientMax / LIFT_DIVISOR;
   }
 
   private void makeRoom(Map<String, Evictable> kind) {
@@ -262,6 +292,8 @@ final class ProducerTable {
   }
 
   void evict(StateEviction eviction) {
+    isKafkaLimitLifted |= eviction.getLiftsKafkaLimit();
+    kafkaPeak = Math.max(kafkaPeak, kafka.size());
     for (String producerId : eviction.getProducerIdsList()) {
       if (mayEvict(producerId) && kindOf(producerId).containsKey(producerId)) {
         noteEviction(producerId, kindOf(producerId).remove(producerId));
@@ -270,11 +302,15 @@ final class ProducerTable {
     }
     if (eviction.getRunsKept() > 0) {
       shorten(eviction.getRunsKept());
+      recount();
     }
-    // A hash table never shrinks by itself.
+    // A hash table never shrinks by itself. Kafka's may be too large to copy at each eviction.
     transients = new LinkedHashMap<>(transients);
-    kafka = new LinkedHashMap<>(kafka);
-    recount();
+    if (kafka.size() < kafkaPeak / 2) {
+      kafka = new LinkedHashMap<>(kafka);
+      kafkaPeak = 0;
+    }
+    forgetDecoded();
   }
 
   private void shorten(int kept) {
@@ -315,6 +351,25 @@ final class ProducerTable {
         .map(Map.Entry::getKey);
   }
 
+  /** The Kafka producers that may expire, and have not been active after this time. */
+  Stream<String> expired(long untilMs) {
+    return expirable().filter(one -> one.getValue().usedMs() <= untilMs).map(Map.Entry::getKey);
+  }
+
+  /** When the next Kafka producer to expire was active; the maximum without one. */
+  long oldestExpirableUseMs() {
+    return kafka.size() <= transientMax
+        ? Long.MAX_VALUE
+        : expirable().mapToLong(one -> one.getValue().usedMs()).findFirst().orElse(Long.MAX_VALUE);
+  }
+
+  /** Those within the former limit never expire, so a partition with few producers can sleep. */
+  private Stream<Map.Entry<String, Evictable>> expirable() {
+    return kafka.entrySet().stream()
+        .limit(isKafkaLimitLifted ? Math.max(0, kafka.size() - transientMax) : 0)
+        .filter(one -> mayEvict(one.getKey()));
+  }
+
   /** When the longest idle transient or Kafka producer was active; the maximum without one. */
   long oldestUseMs() {
     return Math.min(oldestUseMs(transients), oldestUseMs(kafka));
@@ -332,6 +387,7 @@ final class ProducerTable {
   PartitionMemoryState.Builder memoryState() {
     return PartitionMemoryState.newBuilder()
         .setEvictedTransients(evictedTransients)
+        .setKafkaLimitLifted(isKafkaLimitLifted)
         .setDeletedEpoch(deletedEpoch);
   }
 
@@ -353,7 +409,7 @@ final class ProducerTable {
     if (isLasting(producerId)) {
       return (long) STATE_BYTES + producerId.length();
     }
-    return kindOf(producerId).size() >= transientMax
+    return isLimited(producerId) && kindOf(producerId).size() >= transientMax
         ? 0
         : (long) EVICTABLE_BYTES + STATE_BYTES + producerId.length();
   }
@@ -392,6 +448,7 @@ final class ProducerTable {
     longStates = 0;
     kafkaEvictedMax = table == null ? -1 : table.kafkaEvictedMax();
     evictedTransients = memory.getEvictedTransients();
+    isKafkaLimitLifted = memory.getKafkaLimitLifted();
     deletedEpoch = memory.getDeletedEpoch();
     if (table != null) {
       table.kinds().get(0).forEach(this::restoreLasting);

@@ -17,6 +17,7 @@ import dev.almadia.raft.core.EntryId;
 import dev.almadia.raft.core.EntryKind;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class EvictionTest {
@@ -108,6 +109,54 @@ class EvictionTest {
   }
 
   @Test
+  void theLimitOfKafkaProducersHoldsUntilAnEntryLiftsIt() {
+    writeKafka(0, 1_001, 1);
+    assertThat(producers.has("kafka:0")).isFalse();
+    assertThat(producers.nearsKafkaLimit()).isTrue();
+
+    evict(StateEviction.newBuilder().setLiftsKafkaLimit(true));
+    machine.restore(machine.checkpoint());
+    writeKafka(1_001, 3_000, 1);
+
+    assertThat(producers.size()).isEqualTo(2_999);
+    assertThat(producers.nearsKafkaLimit()).isFalse();
+    assertThat(producers.growthBytes("kafka:3000")).isPositive();
+  }
+
+  @Test
+  void transientProducersKeepTheirLimit() {
+    evict(StateEviction.newBuilder().setLiftsKafkaLimit(true));
+
+    IntStream.range(0, 1_200).forEach(number -> write("~" + number, 1));
+
+    assertThat(producers.size()).isEqualTo(1_000);
+  }
+
+  @Test
+  void onlyIdleKafkaProducersBeyondTheNewestThousandExpire() {
+    evict(StateEviction.newBuilder().setLiftsKafkaLimit(true));
+    writeKafka(0, 2, 10);
+    writeKafka(2, 1_003, 20);
+
+    assertThat(producers.oldestExpirableUseMs()).isEqualTo(10);
+    assertThat(producers.expired(19)).containsExactly("kafka:0", "kafka:1");
+    assertThat(producers.expired(99)).containsExactly("kafka:0", "kafka:1", "kafka:2");
+
+    evict(StateEviction.newBuilder().addAllProducerIds(producers.expired(99)));
+    assertThat(producers.oldestExpirableUseMs()).isEqualTo(Long.MAX_VALUE);
+    assertThat(producers.evictableBytes()).isEqualTo(restored().producers().evictableBytes());
+  }
+
+  @Test
+  void evictionsAndDescriptionsOfManyKafkaProducersAreBounded() {
+    evict(StateEviction.newBuilder().setLiftsKafkaLimit(true));
+    writeKafka(0, 25_000, 1);
+
+    assertThat(producers.idle(1)).hasSize(20_000).startsWith("kafka:0");
+    assertThat(producers.kafka()).hasSize(10_000).containsKey("kafka:24999");
+  }
+
+  @Test
   void spareRunsGoAndTheNewestStay() {
     for (int i = 0; i < 20 * 16; i++) {
       write("name-" + i % 16, 1);
@@ -174,6 +223,10 @@ class EvictionTest {
 
   private void write(String id, long timeMs) {
     producers.apply(1, stamp(id), 2 * ++index, timeMs);
+  }
+
+  private void writeKafka(int fromId, int toId, long timeMs) {
+    IntStream.range(fromId, toId).forEach(id -> write(KafkaProducers.nameOf(id), timeMs));
   }
 
   private void delete(String... ids) {
