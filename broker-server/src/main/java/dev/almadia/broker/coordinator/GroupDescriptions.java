@@ -188,9 +188,10 @@ public final class GroupDescriptions {
       answer.setCopied(true);
     }
     if (one.hasCommittedOffset()) {
-      answer
-          .setCommittedOffset(one.getCommittedOffset())
-          .setCommitTime(Topics.timestamp(one.getCommitTimeMs()));
+      answer.setCommittedOffset(one.getCommittedOffset());
+    }
+    if (one.hasCommittedOffset() && one.getCommitTimeMs() > 0) {
+      answer.setCommitTime(Topics.timestamp(one.getCommitTimeMs()));
     }
     return answer.build();
   }

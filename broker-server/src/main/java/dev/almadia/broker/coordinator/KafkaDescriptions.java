@@ -2,6 +2,7 @@
 package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
+import dev.almadia.broker.coordinator.core.kafka.AddedPartitions;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.SafeText;
@@ -112,9 +113,11 @@ final class KafkaDescriptions {
 
   /**
    * A copy in which the Kafka members appear as ordinary members that own their assigned
-   * partitions.
+   * partitions. A Kafka group also has its offsets in {@linkplain AddedPartitions added
+   * partitions}.
    */
-  static GroupRecord asSessions(GroupRecord group, MetadataImage image) {
+  static GroupRecord asSessions(GroupRecord stored, MetadataImage image) {
+    GroupRecord group = stored.hasKafka() ? AddedPartitions.withOffsets(stored, image) : stored;
     if (group.getKafka().getMembersCount() == 0) {
       return group;
     }

@@ -9,6 +9,7 @@ import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
@@ -93,13 +94,7 @@ public final class UnknownNames {
           row(ApiKeys.OFFSET_COMMIT, OffsetCommitRequestData.class, UnknownNames::committed),
           row(ApiKeys.TXN_OFFSET_COMMIT, TxnOffsetCommitRequestData.class, UnknownNames::held),
           row(ApiKeys.OFFSET_DELETE, OffsetDeleteRequestData.class, UnknownNames::deleted),
-          row(
-              ApiKeys.OFFSET_FETCH,
-              OffsetFetchRequestData.class,
-              (lacks, request) ->
-                  any(
-                      request.groups(),
-                      group -> any(group.topics(), one -> lacks.id(one.topicId(), 0)))),
+          row(ApiKeys.OFFSET_FETCH, OffsetFetchRequestData.class, UnknownNames::fetched),
           row(
               ApiKeys.SHARE_GROUP_DESCRIBE,
               ShareGroupDescribeRequestData.class,
@@ -208,6 +203,26 @@ public final class UnknownNames {
         one ->
             nameOrId(
                 one.name(), one.topicId(), highest(one.partitions(), row -> row.partitionIndex())));
+  }
+
+  private boolean fetched(OffsetFetchRequestData request) {
+    return any(request.topics(), one -> added(one.name(), one.partitionIndexes()))
+        || any(
+            request.groups(),
+            group ->
+                any(
+                    group.topics(),
+                    one ->
+                        added(one.name(), one.partitionIndexes())
+                            || id(
+                                one.topicId(), highest(one.partitionIndexes(), number -> number))));
+  }
+
+  /** A group has no offset in an unknown topic, but it may have one in an added partition. */
+  private boolean added(@Nullable String name, List<Integer> partitions) {
+    return name != null
+        && cluster.topic(name) != null
+        && partition(name, highest(partitions, number -> number));
   }
 
   private boolean deleted(OffsetDeleteRequestData request) {

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.data;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaFetches;
@@ -78,11 +79,13 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
     private final ResponseMemory.Account account;
     private final List<Part> parts = new ArrayList<>();
     private final FetchResponseData response = new FetchResponseData();
+    private final OvertakenPartitions overtaken;
     private boolean isCommitted;
 
     private Fetch(RequestContext context, FetchSession session) {
       this.context = context;
       this.session = session;
+      overtaken = OvertakenPartitions.of(context);
       account = memory.accountOf(context);
       account.setTakesFiles(usesSendfile && context.takesFiles());
     }
@@ -157,7 +160,7 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       Map<FetchSession.TopicKey, FetchableTopicResponse> topics = new LinkedHashMap<>();
       for (Part part : parts) {
         PartitionData answer =
-            part.error() == Errors.NONE ? answerOf(next.next()) : refusal(part.error());
+            part.error() == Errors.NONE ? answerOf(part, next.next()) : refusal(part.error());
         answer.setPartitionIndex(part.key().partition());
         if (context.version() >= REDIRECT_VERSION) {
           part.topic()
@@ -178,9 +181,15 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
       return response.setSessionId(session.id()).setResponses(List.copyOf(topics.values()));
     }
 
-    private PartitionData answerOf(KafkaReadResult result) {
+    private PartitionData answerOf(Part part, KafkaReadResult result) {
+      long topicId = part.topic().image().topicId();
+      overtaken.remove(topicId, part.key().partition());
       if (result.hasFailure()) {
-        Errors error = KafkaErrors.of(Failures.errorOf(result.getFailure()));
+        BrokerError failure = Failures.errorOf(result.getFailure());
+        Errors error = KafkaErrors.of(failure);
+        if (error == Errors.OFFSET_OUT_OF_RANGE && asksForRemovedRecords(failure)) {
+          overtaken.add(topicId, part.key().partition());
+        }
         // The Java consumer throws at a code that it does not expect in a fetch.
         boolean isUnexpected =
             error == Errors.REQUEST_TIMED_OUT
@@ -210,6 +219,12 @@ final class FetchApiHandler implements ApiHandler<FetchRequestData, FetchRespons
                   : cluster.nodeIdOf(result.getPreferredBrokerId()))
           .setLogStartOffset(result.getLogStartOffset())
           .setRecords(new SharedRecords(pieces, result.getRangesList()));
+    }
+
+    private static boolean asksForRemovedRecords(BrokerError outOfRange) {
+      long offset = Long.parseLong(outOfRange.metadata().getOrDefault("requested", "-1"));
+      return offset >= 0
+          && offset < Long.parseLong(outOfRange.metadata().getOrDefault("log_start_offset", "0"));
     }
 
     private static PartitionData refusal(Errors error) {

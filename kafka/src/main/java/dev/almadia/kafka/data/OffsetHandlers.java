@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.data;
 
+import com.google.common.util.concurrent.RateLimiter;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.partition.kafka.KafkaOffsets;
 import dev.almadia.internal.v1.KafkaOffsetQuery;
@@ -38,12 +41,17 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEnd
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Answers ListOffsets, OffsetForLeaderEpoch and DeleteRecords. Each is one query per partition at
  * its leader.
  */
 final class OffsetHandlers {
+  private static final Logger LOG = LoggerFactory.getLogger(OffsetHandlers.class);
+
+  private static final double WARNINGS_PER_SECOND = 0.1;
   private static final short LEADER_EPOCH_VERSION = 4;
 
   /** The first version of ListOffsets for each timestamp with a special meaning. */
@@ -64,6 +72,7 @@ final class OffsetHandlers {
 
   private final ClusterView cluster;
   private final KafkaOffsets offsets;
+  private final RateLimiter warnings = RateLimiter.create(WARNINGS_PER_SECOND);
 
   OffsetHandlers(ClusterView cluster, KafkaOffsets offsets) {
     this.cluster = cluster;
@@ -74,21 +83,58 @@ final class OffsetHandlers {
       RequestContext context, ListOffsetsRequestData request) {
     var response = new ListOffsetsResponseData();
     Queries queries = new Queries(request.isolationLevel() == IsolationLevel.READ_COMMITTED.id());
+    boolean isReset = isResetAfterLoss(context, request);
     for (ListOffsetsTopic sent : request.topics()) {
       var topic =
           RequestedTopic.byName(
               cluster, context, Permission.PERMISSION_TOPIC_DESCRIBE, sent.name());
       var answers = new ListOffsetsTopicResponse().setName(sent.name());
       response.topics().add(answers);
-      sent.partitions()
-          .forEach(
-              one -> answers.partitions().add(listOffset(topic, one, context.version(), queries)));
+      for (ListOffsetsPartition one : sent.partitions()) {
+        answers.partitions().add(listOffset(context, topic, one, isReset, queries));
+      }
     }
     return queries.run(context, response);
   }
 
+  /**
+   * Whether a request asks only for the ends of {@link OvertakenPartitions}. One that also names
+   * other partitions or times is no reset, and gets the true ends.
+   */
+  private boolean isResetAfterLoss(RequestContext context, ListOffsetsRequestData request) {
+    OvertakenPartitions overtaken = OvertakenPartitions.of(context);
+    for (ListOffsetsTopic sent : request.topics()) {
+      TopicImage topic = cluster.topic(sent.name());
+      for (ListOffsetsPartition one : sent.partitions()) {
+        if (topic == null
+            || one.timestamp() != KafkaOffsets.LATEST
+            || !overtaken.contains(topic.topicId(), one.partitionIndex())) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  private void warnOfLoss(RequestContext context, TopicImage topic, int partition, long start) {
+    if (warnings.tryAcquire()) {
+      LOG.warn(
+          "the Kafka client '{}' at {} asked for records of {}/{} that were removed; it continues at the log start {}",
+          SafeText.of(context.clientId()),
+          context.clientHost(),
+          topic.name(),
+          partition,
+          start);
+    }
+  }
+
   private ListOffsetsPartitionResponse listOffset(
-      RequestedTopic topic, ListOffsetsPartition sent, short version, Queries queries) {
+      RequestContext context,
+      RequestedTopic topic,
+      ListOffsetsPartition sent,
+      boolean isReset,
+      Queries queries) {
+    short version = context.version();
     var answer = new ListOffsetsPartitionResponse().setPartitionIndex(sent.partitionIndex());
     Errors error = topic.check(sent.partitionIndex(), sent.currentLeaderEpoch());
     if (error == Errors.NONE
@@ -100,14 +146,22 @@ final class OffsetHandlers {
       return answer.setErrorCode(error.code());
     }
     boolean hasEpoch = version >= LEADER_EPOCH_VERSION && !cluster.isProxy();
+    long timeMs = isReset ? KafkaOffsets.EARLIEST : sent.timestamp();
     queries.add(
-        KafkaOffsets.at(about(topic, sent.partitionIndex()), sent.timestamp()),
+        KafkaOffsets.at(about(topic, sent.partitionIndex()), timeMs),
         answer::setErrorCode,
-        found ->
-            answer
-                .setOffset(found.getOffset())
-                .setTimestamp(found.getTimestampMs())
-                .setLeaderEpoch(hasEpoch ? found.getLeaderEpoch() : ClusterView.UNKNOWN));
+        found -> {
+          if (timeMs != KafkaOffsets.LATEST) {
+            OvertakenPartitions.of(context).remove(topic.image().topicId(), sent.partitionIndex());
+          }
+          if (isReset) {
+            warnOfLoss(context, topic.image(), sent.partitionIndex(), found.getOffset());
+          }
+          answer
+              .setOffset(found.getOffset())
+              .setTimestamp(found.getTimestampMs())
+              .setLeaderEpoch(hasEpoch ? found.getLeaderEpoch() : ClusterView.UNKNOWN);
+        });
     return answer;
   }
 

@@ -4,6 +4,7 @@ package dev.almadia.kafka.group;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
 
 import com.google.common.base.Strings;
+import dev.almadia.broker.coordinator.core.kafka.AddedPartitions;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupSource;
@@ -189,7 +190,8 @@ final class OffsetReads {
 
     Committed(RequestContext context, GroupRecord group, boolean needsStable) {
       this.context = context;
-      for (PartitionRecord one : group.getPartitionsList()) {
+      for (PartitionRecord one :
+          AddedPartitions.withOffsets(group, cluster.image()).getPartitionsList()) {
         if (isStored(one)) {
           byTopic
               .computeIfAbsent(one.getSource().getTopic(), name -> new TreeMap<>())

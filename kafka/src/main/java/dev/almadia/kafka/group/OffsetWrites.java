@@ -58,8 +58,16 @@ final class OffsetWrites {
     this.gate = gate;
   }
 
-  /** A topic of a request, or the reason why its offsets cannot be changed. */
-  private record Target(@Nullable TopicImage topic, Errors error) {}
+  /**
+   * A topic of a request, or the reason why its offsets cannot be changed.
+   *
+   * @param growthRevision as in {@link KafkaOffset}
+   */
+  private record Target(@Nullable TopicImage topic, Errors error, long growthRevision) {
+    Target(Errors error) {
+      this(null, error, 0);
+    }
+  }
 
   /** The offsets that go to the coordinator, and the places for their results. */
   private static final class Batch {
@@ -76,7 +84,11 @@ final class OffsetWrites {
       } else if (offset.getNote().length() > NOTE_CHARS_MAX) {
         result.accept(Errors.OFFSET_METADATA_TOO_LARGE.code());
       } else {
-        offsets.addOffsets(offset.setTopicId(topic.topicId()).setTopic(topic.name()));
+        offsets.addOffsets(
+            offset
+                .setTopicId(topic.topicId())
+                .setTopic(topic.name())
+                .setGrowthRevision(target.growthRevision()));
         results.add(result);
       }
     }
@@ -290,7 +302,7 @@ final class OffsetWrites {
   private Target target(RequestContext context, Uuid id) {
     TopicImage topic = cluster.topic(id);
     return topic == null
-        ? new Target(null, Errors.UNKNOWN_TOPIC_ID)
+        ? new Target(Errors.UNKNOWN_TOPIC_ID)
         : ifReadable(context, topic.name(), topic);
   }
 
@@ -298,10 +310,14 @@ final class OffsetWrites {
     return ifReadable(context, name, cluster.topic(name));
   }
 
-  private static Target ifReadable(
-      RequestContext context, String name, @Nullable TopicImage topic) {
-    return context.allows(PERMISSION_TOPIC_READ, name)
-        ? new Target(topic, topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.NONE)
-        : new Target(null, Errors.TOPIC_AUTHORIZATION_FAILED);
+  private Target ifReadable(RequestContext context, String name, @Nullable TopicImage topic) {
+    if (!context.allows(PERMISSION_TOPIC_READ, name)) {
+      return new Target(Errors.TOPIC_AUTHORIZATION_FAILED);
+    }
+    if (topic == null) {
+      return new Target(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+    boolean namesGrowth = topic.growthCount() > 0 && cluster.uses(Feature.KAFKA_TOPIC_STARTS);
+    return new Target(topic, Errors.NONE, namesGrowth ? topic.growths().getLast().revision() : 0);
   }
 }

@@ -426,6 +426,44 @@ class DataApisTest {
   }
 
   @Test
+  void aResendIsRecognizedAfterMoreThanAThousandOtherProducers() throws Exception {
+    long firstOffset = topic.write(client, numbered(1, 0, 0, 1)).baseOffset();
+    for (int id = 2; id < 1_100; id++) {
+      assertError(topic.write(client, numbered(id, 0, 0, 1)).errorCode(), Errors.NONE);
+    }
+
+    assertThat(topic.write(client, numbered(1, 0, 0, 1)).baseOffset()).isEqualTo(firstOffset);
+  }
+
+  @Test
+  void theResetAfterAFetchOfRemovedRecordsEndsAtTheLogStartOnce() throws Exception {
+    topic.write(client, numbered(1, 0, 0, 5));
+    topic.deleteBefore(client, 3);
+
+    assertError(topic.fetchOnce(client, 2, MIB).errorCode(), Errors.OFFSET_OUT_OF_RANGE);
+
+    assertThat(topic.offsetAt(client, -1).offset()).isEqualTo(3);
+    assertThat(topic.offsetAt(client, -1).offset()).isEqualTo(5);
+  }
+
+  @Test
+  void aClientThatChoseItsNextOffsetOrReadBeyondTheEndGetsTheTrueEnd() throws Exception {
+    topic.write(client, numbered(1, 0, 0, 5));
+    topic.deleteBefore(client, 3);
+
+    topic.fetchOnce(client, 2, MIB);
+    topic.offsetAt(client, -2);
+    assertThat(topic.offsetAt(client, -1).offset()).isEqualTo(5);
+
+    topic.fetchOnce(client, 2, MIB);
+    topic.fetchOnce(client, 3, MIB);
+    assertThat(topic.offsetAt(client, -1).offset()).isEqualTo(5);
+
+    topic.fetchOnce(client, 6, MIB);
+    assertThat(topic.offsetAt(client, -1).offset()).isEqualTo(5);
+  }
+
+  @Test
   void deleteRecordsIsExactAndNeverGoesBack() throws Exception {
     topic.write(client, numbered(1, 0, 0, 5));
 

@@ -10,6 +10,7 @@ import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.KafkaGroupRecord;
 import dev.almadia.internal.v1.KafkaGroupState;
+import dev.almadia.internal.v1.KafkaOffset;
 import dev.almadia.internal.v1.MemberRecord;
 import dev.almadia.internal.v1.OffsetToCommit;
 import dev.almadia.internal.v1.PartitionRecord;
@@ -140,6 +141,16 @@ final class ConsumerGroup implements StoredGroup {
 
   SubscriptionStarts starts() {
     return starts;
+  }
+
+  /**
+   * Whether this commit takes up a topic that has grown in the group's lifetime. Its present
+   * partitions must then not count as added for the group. The topics of a group's first commit
+   * count from its creation.
+   */
+  boolean takesUpGrownTopic(KafkaOffset offset) {
+    return offset.getGrowthRevision() > metadataRevision
+        && offsets.hasCommitsOnlyOutside(offset.getTopicId());
   }
 
   long metadataRevision() {

@@ -100,8 +100,16 @@ final class GroupGrowth {
   /** A stored generation adds nothing here, because its joins and syncs were admitted. */
   private void add(KafkaGroupChange change) {
     addConfig(change.getConfigure());
-    for (KafkaOffset offset :
-        (change.hasHold() ? change.getHold() : change.getCommit()).getOffsetsList()) {
+    List<KafkaOffset> offsets =
+        (change.hasHold() ? change.getHold() : change.getCommit()).getOffsetsList();
+    List<String> takenUp =
+        offsets.stream()
+            .filter(group::takesUpGrownTopic)
+            .map(KafkaOffset::getTopic)
+            .distinct()
+            .toList();
+    memberBytes += group.starts().growthBy(takenUp);
+    for (KafkaOffset offset : offsets) {
       if (offset.getOffset() >= 0 || offset.getKeepsNegative()) {
         addOffset(
             new PartitionKey(offset.getTopicId(), offset.getPartition()),

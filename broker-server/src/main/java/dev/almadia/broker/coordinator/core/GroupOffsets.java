@@ -70,6 +70,19 @@ final class GroupOffsets {
         || (~place < blocks.length && OffsetBlocks.startOf(blocks[~place]).topicId() == topicId);
   }
 
+  /** Whether a client has committed in other topics, and not in this one. */
+  boolean hasCommitsOnlyOutside(long topicId) {
+    int first = placeOf(new PartitionKey(topicId, 0));
+    for (int place = first < 0 ? ~first : first;
+        place < blocks.length && OffsetBlocks.startOf(blocks[place]).topicId() == topicId;
+        place++) {
+      if (OffsetBlocks.heapBytesOf(blocks[place]) > 0) {
+        return false;
+      }
+    }
+    return storedCount > 0;
+  }
+
   /** Whether the partition's block has an offset, and so counts in {@link #heapBytes}. */
   boolean countsBlockOf(PartitionKey key) {
     int place = placeOf(key);

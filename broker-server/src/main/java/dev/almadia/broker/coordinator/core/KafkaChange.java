@@ -188,6 +188,11 @@ final class KafkaChange {
     if (!hasRoom(group, records)) {
       return GroupCode.INVALID_COMMIT_OFFSET_SIZE.response();
     }
+    for (KafkaOffset offset : offsets.getOffsetsList()) {
+      if (group.takesUpGrownTopic(offset)) {
+        group.starts().add(offset.getTopic(), offset.getGrowthRevision());
+      }
+    }
     if (change.hasHold()) {
       error = hold(group, records.values());
     } else {

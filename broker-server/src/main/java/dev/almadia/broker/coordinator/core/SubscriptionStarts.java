@@ -19,12 +19,12 @@ final class SubscriptionStarts {
 
   private long heapBytes;
 
-  /** The revision of its first entry; 0 until then. */
+  /** The revision of its first join; 0 until then. */
   private long since;
 
   /** Records a join, and returns the start of each of its topics. */
   Map<String, Long> join(List<String> topics, long joinRevision) {
-    if (revisions.isEmpty() && !topics.isEmpty()) {
+    if (since == 0 && !topics.isEmpty()) {
       since = joinRevision;
     }
     Map<String, Long> starts = new HashMap<>();
@@ -33,10 +33,20 @@ final class SubscriptionStarts {
       put(topic, revision);
       starts.put(topic, revision);
     }
+    forgetSurplus();
+    return starts;
+  }
+
+  /** Records the start of a topic that Kafka's clients read, unless it has one. */
+  void add(String topic, long revision) {
+    put(topic, revisions.getOrDefault(topic, revision));
+    forgetSurplus();
+  }
+
+  private void forgetSurplus() {
     while (revisions.size() > FrozenLimits.SUBSCRIPTION_STARTS_MAX) {
       remove(revisions.keySet().iterator().next());
     }
-    return starts;
   }
 
   private void put(String topic, long revision) {
