@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may use the API and the console on the HTTP port. Health and metrics are exempt.
+ * Who may use the API and the console on the HTTP port. Metrics obey only the hosts.
  *
  * @param mode the allowed calls
  * @param enforcedMode the allowed calls while security is enforced

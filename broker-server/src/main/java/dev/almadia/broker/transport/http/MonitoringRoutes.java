@@ -12,7 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Serves health and metrics. They pass no door and need no API worker. Any thread. */
+/** Serves health and metrics. They need no API worker. Any thread. */
 final class MonitoringRoutes {
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -27,16 +27,18 @@ final class MonitoringRoutes {
   }
 
   /** The route, or null for another path. Paths match by prefix, as in version 0.1.0. */
-  Routes.@Nullable Route find(Exchange exchange) {
+  Routes.@Nullable Route find(Exchange exchange, OriginPolicy origins) {
     String path = exchange.request().path();
     for (var page : content.health().entrySet()) {
       if (path.startsWith("/health/" + page.getKey())) {
         return new Routes.Route(HttpSecurity.ADMITTED, () -> health(exchange, page.getValue()));
       }
     }
-    return path.startsWith("/metrics")
-        ? new Routes.Route(content.security().admitScrape(exchange), () -> metrics(exchange))
-        : null;
+    if (!path.startsWith("/metrics")) {
+      return null;
+    }
+    origins.admitScrape(exchange.request(), exchange.connection().session() != null);
+    return new Routes.Route(content.security().admitScrape(exchange), () -> metrics(exchange));
   }
 
   private static void health(Exchange exchange, Map<String, BooleanSupplier> checks) {

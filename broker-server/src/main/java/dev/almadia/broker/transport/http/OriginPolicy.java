@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides which requests may use the API and the console. Any thread.
+ * Decides which requests may use the API, the console and the metrics. Any thread.
  *
  * <p>Any web page can make a browser send requests to localhost or into a private network. The
  * Origin check refuses those. A site can also point its own name at the broker (DNS rebinding), so
@@ -63,13 +63,7 @@ final class OriginPolicy {
   /** Throws unless the request may pass. Adds the CORS headers for a listed origin. */
   void admit(Request request, HttpHeaders response, boolean isTls) {
     String host = request.token("host");
-    if (!(isTls && isEnforced.getAsBoolean()) && !isKnown(host)) {
-      throw denied(
-          Setting.HTTP_HOSTS,
-          "The broker does not know the host '"
-              + SafeText.of(host)
-              + "'; use its IP address, or add the name to http-hosts");
-    }
+    requireKnown(host, isTls);
     String origin = request.token("origin");
     response.set("vary", "origin");
     if (access.origins().contains(origin)) {
@@ -82,6 +76,32 @@ final class OriginPolicy {
           "Pages of "
               + (origin.isEmpty() ? "other sites" : SafeText.of(origin))
               + " may not call this broker; add the origin to http-origins, or let your proxy pass the Host header on");
+    }
+  }
+
+  /** Throws if a request for the metrics, which name all topics, may come from DNS rebinding. */
+  void admitScrape(Request request, boolean isTls) {
+    if (!isPrometheus(request)) {
+      requireKnown(request.token("host"), isTls);
+    }
+  }
+
+  /**
+   * Prometheus may use any name that its service discovery finds. A page can add the first of these
+   * headers, but only the browser sets the second, and browsers accept more encodings than gzip.
+   */
+  private static boolean isPrometheus(Request request) {
+    return !request.token("x-prometheus-scrape-timeout-seconds").isEmpty()
+        && request.token("accept-encoding").equals("gzip");
+  }
+
+  private void requireKnown(String host, boolean isTls) {
+    if (!(isTls && isEnforced.getAsBoolean()) && !isKnown(host)) {
+      throw denied(
+          Setting.HTTP_HOSTS,
+          "The broker does not know the host '"
+              + SafeText.of(host)
+              + "'; use its IP address, or add the name to http-hosts");
     }
   }
 

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the handler of a request. All paths but health and metrics pass the origins. Any thread.
+ * Finds the handler of a request. All paths but health pass the {@link OriginPolicy}. Any thread.
  */
 final class Routes {
   /**
@@ -73,7 +73,7 @@ final class Routes {
       throw HttpFailure.invalid(
           "transfer-encoding", transfer, "must be chunked; compress with content-encoding");
     }
-    Route page = monitoring.find(exchange);
+    Route page = monitoring.find(exchange, origins);
     if (page != null) {
       exchange.requireMethod("GET", "HEAD");
       return page;

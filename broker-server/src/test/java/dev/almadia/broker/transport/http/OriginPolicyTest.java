@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Who gets through to the API. The ports are on loopback, whatever the settings say. */
 class OriginPolicyTest {
   private static final String HERE = "host: localhost:9402";
+  private static final String SCRAPE = "x-prometheus-scrape-timeout-seconds: 10";
   private static final List<String> GUARDED =
       List.of(
           "GET /",
@@ -43,7 +44,6 @@ class OriginPolicyTest {
       assertThat(response.headers()).doesNotContainKey("access-control-allow-origin");
     }
     assertThat(port.builds).hasValue(0);
-    port.assertMonitored(headers);
   }
 
   @Test
@@ -56,6 +56,7 @@ class OriginPolicyTest {
               "http://localhost:3000",
               "http://localhost:9402.example")) {
         assertRefused(port, "http-origins", JSON, HERE, "origin: " + origin);
+        port.assertMonitored(HERE, "origin: " + origin);
       }
       assertRefused(
           port, "http-origins", HERE, "sec-fetch-site: cross-site", "sec-fetch-dest: script");
@@ -71,6 +72,27 @@ class OriginPolicyTest {
                       "sec-fetch-dest: document")
                   .status())
           .isEqualTo(200);
+    }
+  }
+
+  @Test
+  void onlyPrometheusGetsTheMetricsUnderAnUnknownHostName() throws Exception {
+    try (TestFront port = open(Map.of("http-hosts", "known.example"))) {
+      String unknown = "host: other.example:9402";
+      for (Response refused :
+          List.of(
+              port.call("GET /metrics", "", unknown),
+              port.call("GET /metrics/", "", unknown, "accept-encoding: gzip"),
+              port.call("GET /metrics", "", unknown, SCRAPE, "accept-encoding: gzip, deflate"),
+              port.call("GET /metrics", "", unknown, SCRAPE, "accept-encoding: identity"))) {
+        assertThat(refused.status()).isEqualTo(403);
+        assertThat(refused.text()).contains("http-hosts");
+      }
+
+      assertThat(port.call("GET /health/live", "", unknown).status()).isEqualTo(200);
+      port.assertMonitored(unknown, SCRAPE, "accept-encoding: gzip");
+      port.assertMonitored("host: known.example:9402");
+      port.assertMonitored("host: 192.0.2.1:9402");
     }
   }
 
@@ -210,6 +232,7 @@ class OriginPolicyTest {
   void anUpgradeOpensNothingOnAPortThatWasOpenedForPrometheus() throws Exception {
     try (TestFront port = open(Map.of("http-listen", "0.0.0.0:9402"))) {
       assertRefused(port, "http-api", JSON, "host: broker-1.example:9402");
+      port.assertMonitored("host: broker-1.example:9402", SCRAPE, "accept-encoding: gzip");
 
       assertThat(port.call("GET /health/live", "").text()).isEqualTo("{\"status\":\"UP\"}\n");
       assertThat(port.connect().send("GET /health/ready HTTP/1.0\r\n\r\n").rest())
