@@ -19,7 +19,7 @@ RUN if ! { command -v java && command -v tini; } >/dev/null; then \
 # A fixed id, so that the owner of a volume stays the same from image to image.
 RUN groupadd --gid 10513 almadia \
     && useradd --uid 10513 --gid almadia --home-dir /var/lib/almadia --shell /usr/sbin/nologin almadia \
-    && install -d -o almadia -g almadia /var/lib/almadia
+    && install -d -o almadia -g almadia /var/lib/almadia /var/lib/almadia-marker
 
 # Unpacked by ADD. One file only may match: `mvn clean` takes older versions away.
 ADD target/almadia-*.tar.gz /opt/

@@ -7,18 +7,23 @@
 #   docker compose -f deploy/compose.yaml -f deploy/compose.secure.yaml up --build
 #   ./almadia cluster health --server localhost:9400 --certs deploy/certs/admin
 #
-# A cluster whose volumes exist already stays open until `almadia security enforce`.
+# To secure a cluster whose volumes exist already, put ALMADIA_INSECURE=true before `docker compose` until you have run
+# `almadia security enforce`. Its brokers refuse to start otherwise, because certificates alone leave it open.
+
+x-environment: &environment
+  ALMADIA_CERTS: /etc/almadia/certs
+  ALMADIA_INSECURE: ${ALMADIA_INSECURE:-false}
 
 services:
   broker-1:
-    environment: {ALMADIA_CERTS: /etc/almadia/certs}
+    environment: *environment
     volumes:
       - ./certs/broker-1:/etc/almadia/certs:ro
   broker-2:
-    environment: {ALMADIA_CERTS: /etc/almadia/certs}
+    environment: *environment
     volumes:
       - ./certs/broker-2:/etc/almadia/certs:ro
   broker-3:
-    environment: {ALMADIA_CERTS: /etc/almadia/certs}
+    environment: *environment
     volumes:
       - ./certs/broker-3:/etc/almadia/certs:ro

@@ -40,10 +40,14 @@ x-broker: &broker
 x-environment: &environment
   ALMADIA_HEAP_OPTS: -Xms256m -Xmx512m
   ALMADIA_DATA: /var/lib/almadia/data
+  # A broker that has run before does not start without its data. To replace its disk, remove its volumes data-N and marker-N.
+  ALMADIA_VOLUME_MARKER: /var/lib/almadia-marker/has-data
+  # Anyone who reaches a port may do everything, so the ports below are published on loopback only.
+  ALMADIA_INSECURE: "true"
   ALMADIA_LISTEN: 0.0.0.0:9400
   ALMADIA_INTERNAL_LISTEN: 0.0.0.0:9401
   ALMADIA_HTTP_LISTEN: 0.0.0.0:9402
-  # Console, HTTP API and schema registry. The ports below are published on loopback only.
+  # Console, HTTP API and schema registry.
   ALMADIA_HTTP_API: "on"
   ALMADIA_INITIAL_BROKERS: 1=broker-1:9401,2=broker-2:9401,3=broker-3:9401
 
@@ -61,6 +65,7 @@ services:
       - 127.0.0.1:9402:9402
     volumes:
       - data-1:/var/lib/almadia
+      - marker-1:/var/lib/almadia-marker
 
   broker-2:
     <<: *broker
@@ -75,6 +80,7 @@ services:
       - 127.0.0.1:9412:9402
     volumes:
       - data-2:/var/lib/almadia
+      - marker-2:/var/lib/almadia-marker
 
   broker-3:
     <<: *broker
@@ -89,8 +95,12 @@ services:
       - 127.0.0.1:9422:9402
     volumes:
       - data-3:/var/lib/almadia
+      - marker-3:/var/lib/almadia-marker
 
 volumes:
   data-1:
   data-2:
   data-3:
+  marker-1:
+  marker-2:
+  marker-3:

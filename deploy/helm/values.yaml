@@ -19,6 +19,8 @@ image:
 # Broker settings (docs/broker-settings.md). The chart sets ids, addresses and the data directory.
 settings:
   stop-ms: 30000
+  # The chart needs tls.enabled, or this setting. It accepts that every pod may read and delete all data.
+  # insecure: true
 
 console:
   # What the console and the HTTP API allow: "read", "on" (changes too) or "off". YAML needs the quotes.
@@ -47,7 +49,8 @@ kafka:
   # With tls.enabled: listeners that also take passwords (SCRAM) without TLS, such as [inside] in a service mesh.
   plaintextListeners: []
 
-# TLS on all ports. A new cluster then enforces security; an existing one stays open until `almadia security enforce`.
+# TLS on all ports. A new cluster then enforces security; an existing one needs settings.insecure until
+# `almadia security enforce`.
 tls:
   enabled: false
   # Secrets with ca.crt, tls.crt and tls.key. Default: NAME-broker-tls, NAME-admin-tls and NAME-prometheus-tls.

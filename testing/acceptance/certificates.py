@@ -17,10 +17,11 @@ class Certificates:
     def run(self, *args: str) -> None:
         subprocess.run([ALMADIA, "certs", *args, "--dir", str(self.directory)], capture_output=True, timeout=120, check=True)
 
-    def install(self) -> None:
-        """Each broker uses its certificate from its next start on."""
+    def install(self, insecure: bool = False) -> None:
+        """Each broker uses its certificate from its next start on. It needs `insecure` until its cluster enforces security."""
         for broker in self.cluster.ids:
-            self.cluster.environments[broker] = {**os.environ, "ALMADIA_CERTS": str(self.directory / f"broker-{broker}")}
+            self.cluster.environments[broker] = {**os.environ, "ALMADIA_CERTS": str(self.directory / f"broker-{broker}"),
+                                                 "ALMADIA_INSECURE": str(insecure).lower()}
 
     def log_in(self) -> None:
         """Commands run as the administrator from now on."""

@@ -30,7 +30,7 @@ VALUES = {
     "stopDelaySeconds": 3,
     "console": {"access": "on"},
     # A broker needs about 10 s to copy the backlog.
-    "settings": {"tail-cache-bytes": 1 << 20, "catch-up-rate": "1MiB"},
+    "settings": {"insecure": True, "tail-cache-bytes": 1 << 20, "catch-up-rate": "1MiB"},
     "env": [{"name": "ALMADIA_HEAP_OPTS", "value": "-Xms128m -Xmx384m"}],
     # The API server validates these two; they have no effect here.
     "networkPolicy": {"enabled": True},

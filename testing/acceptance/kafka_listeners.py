@@ -88,6 +88,7 @@ def serve_both_sides(cluster: KafkaCluster) -> str:
     sides = [Side(cluster, name) for name in NETWORKS]
     for broker, port in cluster.kafka.items():
         cluster.environments[broker]["ALMADIA_KAFKA_LISTEN"] = ",".join(f"{name}={net}.1:{port}" for name, net in NETWORKS.items())
+        cluster.environments[broker]["ALMADIA_INSECURE"] = "true"
     cluster.launch()
     for side in sides:
         reached = [listener for listener in NETWORKS if side.reaches(listener, cluster.kafka[1])]

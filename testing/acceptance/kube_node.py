@@ -124,7 +124,7 @@ class Pod:
         return word
 
     def start(self, container: Json) -> subprocess.Popen[bytes]:
-        variables = self.variables(container)
+        variables = {name: self.mount(container, value) for name, value in self.variables(container).items()}
         words = container.get("command", ENTRYPOINT) + container.get("args", [])
         command = [self.mount(container, expand(word, variables)) for word in words]
         for word in command + variables.get("ALMADIA_NEWER_OPTIONS", "").split():

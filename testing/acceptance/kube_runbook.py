@@ -21,7 +21,7 @@ VALUES = {
     "listenAddress": "$(POD_IP)",
     "stopDelaySeconds": 1,
     "console": {"access": "on"},
-    "settings": {"stop-ms": 5000},
+    "settings": {"stop-ms": 5000, "insecure": True},
     "env": [{"name": "ALMADIA_HEAP_OPTS", "value": "-Xms64m -Xmx300m"}],
 }
 

@@ -18,7 +18,7 @@ from kube_node import Node
 VALUES = {
     "listenAddress": "$(POD_IP)",
     "stopDelaySeconds": 1,
-    "settings": {"stop-ms": 5000},
+    "settings": {"stop-ms": 5000, "insecure": True},
     "env": [{"name": "ALMADIA_HEAP_OPTS", "value": "-Xms64m -Xmx300m"}],
     "kafka": {"enabled": True, "proxyAddress": "streams.example.org:9092"},
     "networkPolicy": {"enabled": True},

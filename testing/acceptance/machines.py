@@ -34,6 +34,11 @@ class Machine:
         (root / "etc/almadia").mkdir(parents=True)
         self.environment = {name: value for name, value in os.environ.items() if name == "ALMADIA_JVM_OPTS" or "ALMADIA_" not in name}
         self.environment |= {"ALMADIA_SERVER": cluster.endpoint(broker), "ALMADIA_HEAP_OPTS": "-Xms64m -Xmx300m"}
+        (marker,) = unit_values("Environment=ALMADIA_VOLUME_MARKER")
+        self.marker = root / marker.removeprefix("/")
+        self.environment["ALMADIA_VOLUME_MARKER"] = str(self.marker)
+        for name in unit_values("StateDirectory")[0].split():
+            (root / "var/lib" / name).mkdir(parents=True)
         # What the broker alone gets: variables, and words before its command.
         self.variables: dict[str, str] = {}
         self.wrapper: list[str] = []
@@ -89,6 +94,13 @@ class Machine:
             self.stopping.clear()
             self.supervisor = threading.Thread(target=self.supervise, daemon=True)
             self.supervisor.start()
+
+    def demand_refused(self) -> None:
+        """Starts the broker, which must refuse to run without its data. It keeps trying, as under systemd."""
+        self.log.write_text("")
+        self.start()
+        wait_until(lambda: "mount its volume" in self.log.read_text(), f"broker {self.broker} refuses to start without its data")
+        demand(not pathlib.Path(self.settings["data"]).exists(), f"broker {self.broker} has created a data directory")
 
     def wait_ready(self) -> None:
         demand(self.ready.wait(120), f"broker {self.broker} does not report that it is ready, but: {self.status}")

@@ -50,6 +50,7 @@ class Site(Observer):
             self.machines[broker].stop(kill=True)
         for broker in brokers:
             shutil.rmtree(self.machines[broker].data)
+            self.machines[broker].marker.unlink()
 
     def type(self, words: list[str], comment: str) -> Done:
         """A command runs on the machines that its comment names, or else on the first."""
@@ -81,7 +82,8 @@ def wrong_directory(site: Site, recipe: Recipe) -> None:
     machine = site.machines[3]
     machine.stop()
     machine.settings["data"] = str(machine.root / "wrong")
-    machine.start()
+    machine.demand_refused()
+    machine.marker.unlink()
     recipe.begins_with("DISK_MISSING", site.findings)
     wait_until(lambda: "volume is not mounted" in machine.status, "systemctl status says why broker 3 waits")
     demand(not machine.ready.is_set(), "broker 3 reports that it is ready")
@@ -92,7 +94,10 @@ def wrong_directory(site: Site, recipe: Recipe) -> None:
 
 def replace_a_disk(site: Site, recipe: Recipe) -> None:
     site.create("three", 3, 1, 2)
-    site.lose_disks(3)
+    site.machines[3].stop(kill=True)
+    shutil.rmtree(site.machines[3].data)
+    site.machines[3].demand_refused()
+    site.machines[3].stop()
     recipe.type_block()
     site.demand_kept("three")
 

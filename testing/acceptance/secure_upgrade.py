@@ -114,7 +114,7 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
     time.sleep(args.warm)
     if not has_security:
         plain.upgrade()
-    certificates.install()
+    certificates.install(insecure=True)
     plain.restart("certs", cluster.ids, securing)
 
     certificates.log_in()
@@ -126,6 +126,7 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
     plain_writes = plain.finish()
     secure.steady.phase("enforce")
     cluster.cli("security", "enforce", "--despite-report")
+    certificates.install()
     if has_security:
         secure.upgrade()
     refused = cluster.cli("topics", "list", env=None, check=False)

@@ -144,8 +144,16 @@ jwt-ca: /etc/almadia/jwt/ca.crt
 {{- end }}
 {{- end -}}
 
+{{/* Not empty if the values accept that security is not enforced. */}}
+{{- define "almadia.insecure" -}}
+{{- if has (get .Values.settings "insecure" | toString | lower) (list "true" "on") }}true{{ end -}}
+{{- end -}}
+
 {{/* All settings, as arguments of `almadia server`. */}}
 {{- define "almadia.settings" -}}
+{{- if not (or (.Values.tls).enabled (include "almadia.insecure" .)) }}
+{{- fail "without security, every pod could read and delete all data: set tls.enabled=true (see docs/kubernetes.md), or set settings.insecure=true if you trust the network" }}
+{{- end }}
 {{- $own := include "almadia.ownSettings" . | fromYaml }}
 {{- range keys .Values.settings }}
 {{- if or (hasKey $own .) (has . (list "join" "certs" "kafka-listen")) }}
@@ -154,7 +162,7 @@ jwt-ca: /etc/almadia/jwt/ca.crt
 {{- end }}
 {{- range $key, $value := merge $own .Values.settings }}
 {{- /* Helm would print the number 1000000 as 1e+06. */}}
-- {{ printf "--set=%s=%v" $key (ternary $value (int64 $value) (kindIs "string" $value)) | quote }}
+- {{ printf "--set=%s=%v" $key (ternary $value (int64 $value) (has (kindOf $value) (list "string" "bool"))) | quote }}
 {{- end }}
 {{- end -}}
 

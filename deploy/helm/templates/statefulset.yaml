@@ -113,6 +113,10 @@ spec:
             # Serializers must register, although the console is read-only. Images up to 0.3.0 would refuse this as an argument.
             - name: ALMADIA_SCHEMA_REGISTRY
               value: {{ eq .Values.console.access "off" | ternary "off" "on" | quote }}
+            # No pod starts without its claim. This file on the claim also protects data that extraVolumeMounts puts elsewhere.
+            # Images up to 0.6.0 would refuse it as an argument.
+            - name: ALMADIA_VOLUME_MARKER
+              value: /var/lib/almadia/has-data
             # For commands that run with `kubectl exec`.
             - name: ALMADIA_SERVER
               value: {{ include "almadia.podHost" . }}:9400

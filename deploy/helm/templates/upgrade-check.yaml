@@ -1,9 +1,9 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
-{{- /* Takes the root context, and whether the cluster must be healthy. */ -}}
+{{- /* Takes the root context, whether the cluster must enforce security, and whether it must be healthy. */ -}}
 {{- define "almadia.upgradeCheckSpec" -}}
 {{- $root := first . -}}
-# Three commands, and time to pull the image.
-activeDeadlineSeconds: {{ add (mul 3 $root.Values.upgradeCheck.timeoutSeconds) 150 }}
+# Four commands, and time to pull the image.
+activeDeadlineSeconds: {{ add (mul 4 $root.Values.upgradeCheck.timeoutSeconds) 150 }}
 template:
   {{- include "almadia.checkPod" $root | nindent 2 }}
       {{- if ($root.Values.tls).enabled }}
@@ -25,6 +25,7 @@ template:
           - {{ quote $root.Values.replicas }}
           - {{ quote (last .) }}
           - {{ $root.Values.upgradeCheck.timeoutSeconds }}s
+          - {{ quote (index . 1) }}
         volumeMounts:
           - {name: tmp, mountPath: /tmp}
           {{- if ($root.Values.tls).enabled }}
@@ -35,7 +36,8 @@ template:
 {{- if dig "enabled" true .Values.upgradeCheck }}
 {{- /* A rollback is the remedy for a failed upgrade, so it must not require a healthy cluster. */ -}}
 {{- range $hook, $requireHealthy := dict "pre-upgrade" .Values.upgradeCheck.requireHealthy "pre-rollback" false }}
-{{- $spec := include "almadia.upgradeCheckSpec" (list $ $requireHealthy) }}
+{{- $requireEnforced := and (eq $hook "pre-upgrade") (empty (include "almadia.insecure" $)) }}
+{{- $spec := include "almadia.upgradeCheckSpec" (list $ $requireEnforced $requireHealthy) }}
 ---
 {{ include "almadia.checkJob" (dict "root" $ "suffix" $hook "hook" $hook "weight" 0 "spec" $spec) }}
 {{- end }}

@@ -15,6 +15,10 @@ broker-id: 1
 # Data directory. It records the broker and cluster that it belongs to.
 data: /var/lib/almadia/data
 
+# A file outside the data's volume, which the broker creates at its first start. While it exists, the broker refuses an empty
+# data directory, such as that of a volume that is not mounted. The systemd unit, the chart and the Compose file set it.
+# volume-marker: /var/lib/almadia-marker/has-data
+
 # The brokers that form the cluster, with their internal addresses. Use the same value on every broker.
 # A broker that is not in the list joins their cluster.
 # Three brokers survive the loss of one: 1=10.0.0.1:9401,2=10.0.0.2:9401,3=10.0.0.3:9401
@@ -27,8 +31,7 @@ initial-brokers: 1=127.0.0.1:9401
 # zone: rack-1
 
 # --- Addresses ------------------------------------------------------------------------------------------------------------
-# Until security is enforced (see certs), open these ports only to trusted networks, and the internal port only to the
-# other brokers.
+# An address beyond loopback needs enforced security (see certs), or the setting insecure.
 
 # Public gRPC port. 0.0.0.0:9400 listens on all addresses; then advertise must be set.
 # listen: 127.0.0.1:9400
@@ -80,7 +83,7 @@ initial-brokers: 1=127.0.0.1:9401
 # Other sites whose pages may call the HTTP API.
 # http-origins: https://app.example.org
 
-# Host names under which the HTTP API is reached, besides IP addresses, names without a dot and the advertised name.
+# Host names under which the HTTP port is reached, besides IP addresses, names without a dot and the advertised name.
 # http-hosts: almadia.example.org
 
 # Address advertised to clients, if it differs from listen.
@@ -92,10 +95,11 @@ initial-brokers: 1=127.0.0.1:9401
 # --- Security ---------------------------------------------------------------------------------------------------------------
 
 # Directory with ca.crt, tls.crt and tls.key, as 'almadia certs init' writes it. The broker reloads the files when they change.
-# A new cluster with certs enforces security from the start; an existing one after 'almadia security enforce'.
+# A new cluster with certs enforces security from the start. An existing one needs insecure until 'almadia security enforce'.
 # certs: /etc/almadia/certs
 
-# Turns off the warning about unsecured ports, and lets a new broker with certs form or join a cluster without TLS.
+# Accepts that security is not enforced, so that anyone who reaches a port may read and delete all data. It allows ports beyond
+# loopback, certs, and the restore of a secured cluster. A new cluster then starts with security off, even with certs.
 # insecure: false
 
 # Principals that are always administrators, separated by commas.

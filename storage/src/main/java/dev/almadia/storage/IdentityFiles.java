@@ -8,6 +8,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +64,18 @@ final class IdentityFiles {
       keepCopy(copy, identity.encode(), points);
     }
     return identity;
+  }
+
+  /** Reads the identity, and changes no file. Null if neither file can be used. */
+  static @Nullable DirectoryIdentity peek(Path directory) {
+    for (String name : List.of(NAME, COPY)) {
+      try {
+        return DirectoryIdentity.decode(Files.readAllBytes(directory.resolve(name)));
+      } catch (IOException | IllegalArgumentException e) {
+        LOG.debug("cannot use {} in {}: {}", name, directory, e.toString());
+      }
+    }
+    return null;
   }
 
   /** Updates the copy. A failure is only logged, because a full disk must not stop the broker. */

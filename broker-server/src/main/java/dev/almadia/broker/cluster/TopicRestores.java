@@ -2,6 +2,7 @@
 package dev.almadia.broker.cluster;
 
 import com.google.common.collect.Lists;
+import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
@@ -36,6 +37,7 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Permission;
 import dev.almadia.v1.RestoreSource;
 import dev.almadia.v1.RestoredTopic;
+import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.util.ArrayList;
@@ -64,6 +66,7 @@ public final class TopicRestores {
 
   private final ControlContext context;
   private final int defaultFactor;
+  private final SecurityState security;
   private final StoreMarking marking;
   private final Bucket bucket;
 
@@ -97,6 +100,7 @@ public final class TopicRestores {
   public TopicRestores(ControlParts parts) {
     this.context = parts.context();
     this.defaultFactor = parts.facts().defaultReplicationFactor();
+    this.security = parts.security();
     this.marking = new StoreMarking(parts);
     this.bucket = parts.partitions().segments().bucket();
   }
@@ -153,12 +157,33 @@ public final class TopicRestores {
     }
   }
 
-  /** Reads the catalogs of a cluster that a request names. */
+  /** Reads the catalogs of a cluster that a request names, if this cluster may restore it. */
   public CompletableFuture<SavedCluster> cluster(String field, String clusterId, int history) {
     boolean isOwn = clusterId.equals(context.image().clusterId());
     return read(store ->
-        SavedCluster.read(
-            store, field, clusterId, history, isOwn ? () -> context.image().catalogs() : null));
+            SavedCluster.read(
+                store, field, clusterId, history, isOwn ? () -> context.image().catalogs() : null))
+        .thenApply(cluster -> {
+          if (!isOwn) {
+            checkSecurity(cluster);
+          }
+          return cluster;
+        });
+  }
+
+  /** A restore does not change the mode, so it would show a secured cluster's records to anyone. */
+  private void checkSecurity(SavedCluster source) {
+    if (source.newestCatalog().getAccess().getMode() == SecurityMode.SECURITY_MODE_ENFORCED
+        && security.isOpenWithoutConsent()) {
+      throw new BrokerException(
+          BrokerError.of(
+              ErrorReason.ERROR_REASON_ACCESS_CHANGE_REFUSED,
+              "Cluster "
+                  + source.clusterId()
+                  + " enforced security, and this one would let anyone read its records; enforce security here first, or restart the brokers with the setting insecure",
+              "cause",
+              "not_enforced"));
+    }
   }
 
   private CompletableFuture<Plan> plan(

@@ -3,11 +3,13 @@ package dev.almadia.broker.config;
 
 import dev.almadia.v1.BrokerSetting;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param objects the object store
  * @param scrub the check of all stored bytes
  * @param mirrorSources the directory with the addresses and credentials of mirrors' sources
+ * @param volumeMarker the file which records that this broker has had a data directory
  */
 public record BrokerConfig(
     int brokerId,
@@ -51,12 +54,53 @@ public record BrokerConfig(
     List<BrokerSetting> settings,
     ObjectStoreConfig objects,
     Scrub scrub,
-    @Nullable Path mirrorSources) {
+    @Nullable Path mirrorSources,
+    @Nullable Path volumeMarker) {
   /** Copies map and list. */
   public BrokerConfig {
     initialBrokers = Collections.unmodifiableSortedMap(new TreeMap<>(initialBrokers));
     join = List.copyOf(join);
     settings = List.copyOf(settings);
+  }
+
+  /** The constructor of version 0.6.0. */
+  public BrokerConfig(
+      int brokerId,
+      Path data,
+      Network network,
+      KafkaConfig kafka,
+      SortedMap<Integer, Endpoint> initialBrokers,
+      List<Endpoint> join,
+      String zone,
+      LogFormat logFormat,
+      Timing timing,
+      Memory memory,
+      Threads threads,
+      Limits limits,
+      SecurityConfig security,
+      List<BrokerSetting> settings,
+      ObjectStoreConfig objects,
+      Scrub scrub,
+      @Nullable Path mirrorSources) {
+    this(
+        brokerId,
+        data,
+        network,
+        kafka,
+        initialBrokers,
+        join,
+        zone,
+        logFormat,
+        timing,
+        memory,
+        threads,
+        limits,
+        security,
+        settings,
+        objects,
+        scrub,
+        mirrorSources,
+        null);
   }
 
   /** The constructor of version 0.3.0. */
@@ -128,6 +172,22 @@ public record BrokerConfig(
         security,
         settings,
         ObjectStoreConfig.in(data));
+  }
+
+  /** The ports that other machines can reach, each as {@code SETTING=ADDRESS}. */
+  public List<String> portsBeyondLoopback() {
+    List<String> open = new ArrayList<>();
+    BiConsumer<Setting, @Nullable Endpoint> check =
+        (setting, address) -> {
+          if (address != null && !address.isLoopback()) {
+            open.add(setting.key() + "=" + address);
+          }
+        };
+    check.accept(Setting.LISTEN, network.listen());
+    check.accept(Setting.INTERNAL_LISTEN, network.internalListen());
+    check.accept(Setting.HTTP_LISTEN, network.httpListen());
+    kafka.listeners().forEach(listener -> check.accept(Setting.KAFKA_LISTEN, listener.listen()));
+    return open;
   }
 
   public enum LogFormat {

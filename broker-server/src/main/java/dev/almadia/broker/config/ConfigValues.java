@@ -95,7 +95,19 @@ final class ConfigValues {
         Arrays.stream(Setting.values()).map(this::describe).toList(),
         objects(data),
         scrub(),
-        text(Setting.MIRROR_SOURCES).isEmpty() ? null : path(Setting.MIRROR_SOURCES));
+        text(Setting.MIRROR_SOURCES).isEmpty() ? null : path(Setting.MIRROR_SOURCES),
+        volumeMarker(data));
+  }
+
+  private @Nullable Path volumeMarker(Path data) throws ConfigException {
+    if (text(Setting.VOLUME_MARKER).isEmpty()) {
+      return null;
+    }
+    Path marker = path(Setting.VOLUME_MARKER);
+    if (marker.normalize().startsWith(data.normalize())) {
+      throw wrong(Setting.VOLUME_MARKER, "is in the data directory, and would vanish with it");
+    }
+    return marker;
   }
 
   private BrokerConfig.Scrub scrub() throws ConfigException {

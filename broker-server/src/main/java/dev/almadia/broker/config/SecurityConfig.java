@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The security settings. None of them holds a secret.
  *
  * @param certs directory with the broker's certificate files; null without TLS
- * @param insecure whether the operator accepts open ports
+ * @param insecure whether the operator accepts that security is not enforced
  * @param admins principals that are always administrators, possibly in their short form
  * @param brokerNames certificate names that are brokers; a final * matches any ending
  * @param jwt null if JWTs are refused

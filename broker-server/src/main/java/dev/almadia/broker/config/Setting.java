@@ -9,6 +9,10 @@ import java.util.Optional;
 public enum Setting {
   BROKER_ID("broker-id", "", "id of this broker in the cluster, above 0"),
   DATA("data", "", "data directory"),
+  VOLUME_MARKER(
+      "volume-marker",
+      "",
+      "file outside the data's volume, created at the first start; while it exists, the broker refuses an empty data directory"),
   LISTEN("listen", "127.0.0.1:9400", "public gRPC address; port 0 lets the system choose"),
   INTERNAL_LISTEN("internal-listen", "127.0.0.1:9401", "gRPC address for the other brokers"),
   HTTP_LISTEN(
@@ -24,7 +28,7 @@ public enum Setting {
   HTTP_HOSTS(
       "http-hosts",
       "",
-      "further host names under which the HTTP API is reached: almadia.example.org,*.example.net,…"),
+      "further host names under which the HTTP port is reached: almadia.example.org,*.example.net,…"),
   SCHEMA_REGISTRY(
       "schema-registry",
       "auto",
@@ -89,7 +93,7 @@ public enum Setting {
   INSECURE(
       "insecure",
       "false",
-      "turns off the warning about unsecured ports, and lets a new broker with certs connect to other brokers without TLS"),
+      "allows ports beyond loopback, certs, and the restore of a secured cluster while security is not enforced; a new cluster then starts with security off"),
   ADMINS("admins", SecurityConfig.ADMIN_DEFAULT, "principals that are always administrators"),
   BROKER_NAMES(
       "broker-names",
@@ -297,7 +301,7 @@ public enum Setting {
   boolean isAddedLater() {
     return switch (this) {
       case GRPC_REFLECTION, HTTP_API, HTTP_ORIGINS, HTTP_HOSTS, TRANSACTION_TIMEOUT_MAX_MS -> true;
-      case SCHEMA_REGISTRY, STATE_MEMORY_BYTES -> true;
+      case SCHEMA_REGISTRY, STATE_MEMORY_BYTES, VOLUME_MARKER -> true;
       case GROUP_MEMORY_BYTES, PRODUCER_MEMORY_BYTES, TRANSACTION_MEMORY_BYTES -> true;
       case JOB_MEMORY_BYTES, METADATA_MEMORY_BYTES, CALL_MEMORY_BYTES -> true;
       case REQUEST_MEMORY_BYTES, RESPONSE_MEMORY_BYTES, PEER_MEMORY_BYTES, CACHE_MEMORY_BYTES ->

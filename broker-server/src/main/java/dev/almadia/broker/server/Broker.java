@@ -267,11 +267,14 @@ public final class Broker {
       long damageWaitMs)
       throws StartupException {
     BrokerTls tls = BrokerTls.open(config);
+    // Opening a directory that cannot be read fails with the reason.
+    boolean _ = StartRules.check(config);
     DataDirectory directory = null;
     RepairingLogStore store;
     SegmentFiles segments;
     try {
       directory = DataDirectory.open(config.data(), config.brokerId());
+      StartRules.markVolume(config);
       EarlyQuestions.checkJoin(config, tls, directory);
 
       segments = SegmentDirectory.open(directory);

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what a start would refuse in loaded settings. It uses neither the data directory nor the
- * network, so it can run beside the broker or on another machine.
+ * Finds what a start would refuse in loaded settings. It changes no file and uses no network, so it
+ * can run beside the broker or on another machine.
  */
 public final class SettingsCheck {
   private final List<Endpoint> taken = new ArrayList<>();
@@ -36,6 +36,9 @@ public final class SettingsCheck {
    */
   public static void run(BrokerConfig config, Consumer<String> warnings) throws StartupException {
     var _ = BrokerTls.open(config);
+    if (!StartRules.check(config)) {
+      warnings.accept("cannot read the data directory " + config.data() + ", so it is not checked");
+    }
     SettingsCheck ports = new SettingsCheck();
     ports.take(config.network().internalListen(), Setting.INTERNAL_LISTEN);
     ports.take(config.network().listen(), Setting.LISTEN);

@@ -50,11 +50,15 @@ class SecurityStateTest {
     return Images.apply(image, MetadataCommand.newBuilder().setChangeAccess(change).build());
   }
 
-  private SecurityState start(Map<String, String> more) throws Exception {
+  private BrokerConfig config(Map<String, String> more) throws Exception {
     Map<String, String> settings = new HashMap<>(more);
     settings.putAll(
-        Map.of("broker-id", "1", "data", "data", "initial-brokers", "1=127.0.0.1:9401"));
-    BrokerConfig config = ConfigLoader.load(null, settings);
+        Map.of("broker-id", "1", "data", folder.toString(), "initial-brokers", "1=127.0.0.1:9401"));
+    return ConfigLoader.load(null, settings);
+  }
+
+  private SecurityState start(Map<String, String> more) throws Exception {
+    BrokerConfig config = config(more);
     replayed = null;
     SecurityState.checkStart(config, Broker.identity(directory));
     return new SecurityState(config, Broker.identity(directory), BrokerTls.NONE, () -> replayed);
@@ -86,8 +90,6 @@ class SecurityStateTest {
     assertThat(first.isEnforced()).isFalse();
     assertThat(isEnforcedAt(first, ENFORCED)).isTrue();
     assertThat(isEnforcedAt(first, refusing)).isTrue();
-    assertThatThrownBy(() -> start(Map.of("insecure", "true")))
-        .hasMessageContaining("enforces security: set certs");
 
     SecurityState second = start(Map.of("certs", "c", "insecure", "true"));
     assertThat(isEnforcedAt(second, OPEN)).isTrue();
@@ -97,6 +99,23 @@ class SecurityStateTest {
     assertThat(isEnforcedAt(second, withMode(refusing, SecurityMode.SECURITY_MODE_OBSERVE)))
         .isFalse();
     assertThat(start(Map.of()).isEnforced()).isFalse();
+  }
+
+  @Test
+  void aBrokerRestartsInTheModeToWhichAnAdministratorHasLoweredItsCluster() throws Exception {
+    directory.setClusterId("c");
+    BrokerConfig config = config(Map.of("certs", "c", "listen", "broker.test:9400"));
+    SecurityState state = start(Map.of("certs", "c", "insecure", "true"));
+    assertThat(isEnforcedAt(state, OPEN)).isFalse();
+    assertThatThrownBy(() -> StartRules.check(config)).hasMessageContaining("set insecure");
+
+    assertThat(isEnforcedAt(state, ENFORCED)).isTrue();
+    assertThat(isEnforcedAt(state, withMode(ENFORCED, SecurityMode.SECURITY_MODE_OBSERVE)))
+        .isFalse();
+
+    assertThat(StartRules.check(config)).isTrue();
+    assertThatThrownBy(() -> StartRules.check(config(Map.of("listen", "broker.test:9400"))))
+        .hasMessageContaining("set insecure");
   }
 
   @Test
@@ -111,7 +130,7 @@ class SecurityStateTest {
 
   @Test
   void aBrokerBeyondLoopbackIsOpenUnlessEnforcedOrMeantToBe() throws Exception {
-    assertThat(start(Map.of("http-listen", "0.0.0.0:9402")).isOpenToNetwork()).isFalse();
+    assertThat(start(Map.of("http-listen", "0.0.0.0:9402")).isOpenToNetwork()).isTrue();
     assertThat(start(Map.of("listen", "broker.test:9400")).isOpenToNetwork()).isTrue();
     assertThat(start(Map.of("listen", "broker.test:9400", "insecure", "true")).isOpenToNetwork())
         .isFalse();

@@ -58,7 +58,7 @@ public final class ServerCommand extends ConsoleCommand {
   @Option(
       names = "--check",
       description =
-          "Check the settings and the files that they name as a start does, and exit. Uses neither the data directory nor the ports")
+          "Check the settings and the files that they name as a start does, and exit. Changes no file and opens no port")
   private boolean check;
 
   @Option(names = "--config", paramLabel = "FILE", description = "YAML file with settings")
@@ -137,7 +137,8 @@ public final class ServerCommand extends ConsoleCommand {
 
   @Option(
       names = "--insecure",
-      description = "The ports are meant to be open: no warning, and plain links despite --certs")
+      description =
+          "Accept that security is not enforced, despite ports beyond loopback or --certs")
   private boolean insecure;
 
   @Option(names = "--log-format", paramLabel = "FORMAT", description = "text or json")

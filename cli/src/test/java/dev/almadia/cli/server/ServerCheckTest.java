@@ -47,8 +47,17 @@ class ServerCheckTest {
   }
 
   @Test
+  void aPortBeyondLoopbackNeedsSecurityOrTheSettingInsecure() {
+    server("--check", "--http-listen=0.0.0.0:9402")
+        .refuses(ExitCode.FAILED, "http-listen", "certs", "insecure");
+    server("--check", "--http-listen=0.0.0.0:9402", "--insecure").succeeds();
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
   void twoListenersMayShareAPortOnlyAtDifferentAddresses() {
-    server("--check", "--http-listen=0.0.0.0:9400").refuses(ExitCode.FAILED, "http-listen", "9400");
+    server("--check", "--insecure", "--http-listen=0.0.0.0:9400")
+        .refuses(ExitCode.FAILED, "http-listen", "9400");
     server("--check", "--http-listen=127.0.0.2:9400").succeeds();
   }
 

@@ -36,6 +36,12 @@ public final class SecurityState {
   /** The mark of a new broker with certificates, which has not seen its cluster's mode yet. */
   private static final long NEW_BROKER = 1;
 
+  /**
+   * The directory has this note once its broker has gone from enforcing security to a lower mode.
+   * An administrator chose that mode, so the broker restarts in it without the setting insecure.
+   */
+  public static final String LOWERED_NOTE = "lowered";
+
   private static final String REFUSED_NOTE = "refused";
 
   private final BrokerConfig config;
@@ -79,20 +85,9 @@ public final class SecurityState {
     }
   }
 
-  /**
-   * Refuses to start a broker of a secured cluster without certificates, and one that could let a
-   * refused certificate in.
-   */
+  /** Refuses to start a broker that could let a refused certificate in. */
   public static void checkStart(BrokerConfig config, BrokerIdentity identity)
       throws StartupException {
-    if (identity.hasEntered()
-        && identity.securedRevision() > 0
-        && config.security().certs() == null) {
-      throw new StartupException(
-          "data directory "
-              + config.data()
-              + " belongs to a cluster that enforces security: set certs to this broker's certificates");
-    }
     byte[] note = identity.note(REFUSED_NOTE);
     if (note != null && !new String(note, StandardCharsets.US_ASCII).matches("[\\p{Print}\\n]*")) {
       throw new StartupException(
@@ -162,6 +157,11 @@ public final class SecurityState {
   private void keep(AccessImage access) {
     boolean isEnforced = access.mode() == SecurityMode.SECURITY_MODE_ENFORCED;
     refused = Set.copyOf(access.refusedFingerprints());
+    if (!isEnforced && securedRevision > 0) {
+      // The note comes first, because a crash after the mark would leave a broker that cannot
+      // start.
+      identity.keepNote(LOWERED_NOTE, new byte[0]);
+    }
     mark(isEnforced ? access.revision() : 0);
     keepRefused(access.refusedFingerprints());
     if (isEnforced && !hasCerts()) {
@@ -188,9 +188,12 @@ public final class SecurityState {
    * Whether other machines may call without credentials, and the operator has not accepted that.
    */
   public boolean isOpenToNetwork() {
-    return !isEnforced()
-        && !config.security().insecure()
-        && (config.network().isBeyondLoopback() || config.kafka().isBeyondLoopback());
+    return isOpenWithoutConsent() && !config.portsBeyondLoopback().isEmpty();
+  }
+
+  /** Whether security is not enforced, and the setting insecure does not accept that. */
+  public boolean isOpenWithoutConsent() {
+    return !isEnforced() && !config.security().insecure();
   }
 
   /** The listeners through which Kafka's clients reach this broker. */

@@ -6,6 +6,9 @@ import java.util.Map;
 
 /** Assigns addresses to local brokers and provides what their processes need to use them. */
 interface HostNetwork extends Network, AutoCloseable {
+  /** The flags of a broker without certificates, because a namespace's address is not loopback. */
+  List<String> INSECURE = List.of("--set", "insecure=true");
+
   /** Where the brokers are, to stand behind "3 brokers". */
   String text();
 

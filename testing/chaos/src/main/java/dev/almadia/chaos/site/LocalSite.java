@@ -84,8 +84,10 @@ final class LocalSite implements Site {
               .map(address -> HostAndPort.parse(address).host())
               .toList();
       certificates()
-          .ifPresent(issuer ->
-              all.addAll(List.of("--certs", issuer.issueBroker(broker, names).toString())));
+          .ifPresentOrElse(
+              issuer ->
+                  all.addAll(List.of("--certs", issuer.issueBroker(broker, names).toString())),
+              () -> all.addAll(HostNetwork.INSECURE));
       StoreServer server = storeServer;
       (server == null ? storeSettings : server.add(broker, network.clientsHost()))
           .forEach(setting -> all.addAll(List.of("--set", setting)));

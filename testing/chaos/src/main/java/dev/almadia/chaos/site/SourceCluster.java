@@ -45,6 +45,7 @@ public final class SourceCluster {
     command.addAll(List.of("--broker-id", "" + BROKER, "--data", data.toString()));
     command.addAll(List.of("--initial-brokers", BROKER + "=" + network.internalAddress(BROKER)));
     command.addAll(network.flags(BROKER));
+    command.addAll(HostNetwork.INSECURE);
     cleanupLog.note(HostResource.of(process.start(command, spec.environment())));
   }
 
