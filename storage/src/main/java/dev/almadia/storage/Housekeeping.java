@@ -26,6 +26,7 @@ final class Housekeeping implements AutoCloseable {
   private final PayloadFiles payloads;
   private final TableFileTasks fileWork = new TableFileTasks();
   private final TrimmedFileRemover freed;
+  private final TrimmedRowRemover trimmedRows;
   private final SmallFileJoiner smallFiles;
 
   /** Bytes written to the journal since the mark last advanced. */
@@ -34,7 +35,7 @@ final class Housekeeping implements AutoCloseable {
   Housekeeping(
       Recovery.Opened opened,
       StoreOptions options,
-      Map<Long, GroupState> states,
+      GroupTable groups,
       StoreCounters counters,
       PayloadFiles payloads) {
     this.payloads = payloads;
@@ -43,7 +44,7 @@ final class Housekeeping implements AutoCloseable {
     this.mark = opened.mark();
     this.room = opened.room();
     this.markRounds = options.markRounds();
-    this.states = states;
+    this.states = groups.states();
     this.counters = counters;
     this.freed =
         new TrimmedFileRemover(
@@ -51,6 +52,7 @@ final class Housekeeping implements AutoCloseable {
             fileWork,
             new DeletionPace(room::isScarce, System.nanoTime()),
             options.fileBytes() / STEPS_PER_FILE);
+    this.trimmedRows = new TrimmedRowRemover(files, groups, room, options);
     this.smallFiles = new SmallFileJoiner(files, options, fileWork);
   }
 
@@ -59,12 +61,16 @@ final class Housekeeping implements AutoCloseable {
     unmarkedBytes += bytes;
     freed.add(freedBelow);
     payloads.onRound(!freedBelow.isEmpty());
+    if (!freedBelow.isEmpty()) {
+      trimmedRows.onTrim();
+    }
   }
 
   /** Does the work that is due after a round. No acknowledgement depends on it. */
   void run(boolean synced, boolean startsJournalFile) throws RocksDBException, IOException {
     if (synced) {
       freed.removeFiles(states);
+      trimmedRows.removeRows();
       payloads.freeEmptied();
       if (unmarkedBytes >= MARK_BYTES || journal.syncedRound() - mark.round() >= markRounds) {
         advanceMark();
@@ -78,6 +84,7 @@ final class Housekeeping implements AutoCloseable {
       journal.release(flushedRound(), true, payloads::keep);
     }
     payloads.maybeCollect();
+    trimmedRows.maybeSearch();
   }
 
   /** Advances the mark if it covers no round of the current journal file. Call after a sync. */
@@ -97,6 +104,10 @@ final class Housekeeping implements AutoCloseable {
     return fileWork;
   }
 
+  TrimmedRowRemover trimmedRows() {
+    return trimmedRows;
+  }
+
   void awaitFileRemovals() {
     freed.finish();
   }
@@ -106,7 +117,11 @@ final class Housekeeping implements AutoCloseable {
     // Background failures are checked here, because an idle log writer calls nothing else.
     fileWork.check();
     payloads.maybeCollect();
-    return freed.isWaiting() || payloads.wantsSync() || (room.isScarce() && canReleaseJournal());
+    trimmedRows.maybeSearch();
+    return freed.isWaiting()
+        || trimmedRows.isWaiting()
+        || payloads.wantsSync()
+        || (room.isScarce() && canReleaseJournal());
   }
 
   private boolean canReleaseJournal() {
@@ -134,6 +149,7 @@ final class Housekeeping implements AutoCloseable {
   @Override
   public void close() {
     payloads.close();
+    trimmedRows.close();
     freed.finish();
     fileWork.close();
   }

@@ -46,18 +46,31 @@ final class LogSpace {
     }
   }
 
+  /** Bytes that a range of keys takes in a family's table files, about. */
+  static long inFiles(RocksFiles files, ColumnFamilyHandle family, byte[] fromKey, byte[] endKey) {
+    return size(files.db(), family, fromKey, endKey, SizeApproximationFlag.INCLUDE_FILES);
+  }
+
   private static long between(
       RocksFiles files, ColumnFamilyHandle log, byte[] fromKey, byte[] endKey) {
-    RocksDB db = files.db();
+    return size(
+        files.db(),
+        log,
+        fromKey,
+        endKey,
+        SizeApproximationFlag.INCLUDE_FILES,
+        SizeApproximationFlag.INCLUDE_MEMTABLES);
+  }
+
+  private static long size(
+      RocksDB db,
+      ColumnFamilyHandle family,
+      byte[] fromKey,
+      byte[] endKey,
+      SizeApproximationFlag... where) {
     try (Slice from = new Slice(fromKey);
         Slice to = new Slice(endKey)) {
-      long[] sizes =
-          db.getApproximateSizes(
-              log,
-              List.of(new Range(from, to)),
-              SizeApproximationFlag.INCLUDE_FILES,
-              SizeApproximationFlag.INCLUDE_MEMTABLES);
-      return sizes[0];
+      return db.getApproximateSizes(family, List.of(new Range(from, to)), where)[0];
     }
   }
 }

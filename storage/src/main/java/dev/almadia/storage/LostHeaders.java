@@ -245,32 +245,22 @@ final class LostHeaders {
     if (!device.unreadPages().isEmpty()) {
       throw new TableMender.Obstacle(path + " has copies of its rows, and cannot be read");
     }
-    long incarnation = Objects.requireNonNull(files.flushedRound()).incarnation();
     Map<Id, byte[]> headers = new HashMap<>();
-    for (int at = 0; at < content.limit(); ) {
-      int bytes = RoundRecord.bytesAt(content, at, incarnation);
-      if (bytes > 0) {
-        RoundRecord.forEach(
-            content.slice(at, bytes),
-            (family, key, value, isRange) -> {
-              if (!RocksFiles.isLog(family) || isRange || !value.hasRemaining()) {
-                return;
-              }
-              Id id = new Id(key.getLong(0), key.getLong(Long.BYTES));
-              JournalPlace start = starts.get(id);
-              JournalPlace place =
-                  new JournalPlace(file.number(), value.arrayOffset() + HeaderCodec.HEADER_BYTES);
-              byte[] header =
-                  start == null || place.isBefore(start)
-                      ? null
-                      : HeaderCodec.derive(RoundRecord.bytes(key), RoundRecord.bytes(value));
-              if (header != null) {
-                headers.put(id, HeaderCodec.withPlace(ByteBuffer.wrap(header), place));
-              }
-            });
-      }
-      at += Math.max(bytes, RoundRecord.ALIGNMENT);
-    }
+    PayloadRounds.forEachEntry(
+        files,
+        content,
+        (key, row, position) -> {
+          Id id = new Id(key.getLong(0), key.getLong(Long.BYTES));
+          JournalPlace start = starts.get(id);
+          JournalPlace place = new JournalPlace(file.number(), position);
+          byte[] header =
+              start == null || place.isBefore(start)
+                  ? null
+                  : HeaderCodec.derive(RoundRecord.bytes(key), RoundRecord.bytes(row));
+          if (header != null) {
+            headers.put(id, HeaderCodec.withPlace(ByteBuffer.wrap(header), place));
+          }
+        });
     return headers;
   }
 

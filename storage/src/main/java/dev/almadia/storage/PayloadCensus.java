@@ -38,6 +38,7 @@ final class PayloadCensus {
   private static final int PACKED_SHARES_MAX = 1_000_000;
 
   private final Path folder;
+  private final PayloadHoles holes;
   private final Map<Long, Long> fileSizes;
   private final Map<Long, GroupState> states;
   private final Set<Long> faulty;
@@ -70,6 +71,7 @@ final class PayloadCensus {
       RocksFiles files, Map<Long, Long> fileSizes, GroupTable groups, Set<Long> unreadable)
       throws RocksDBException {
     this.folder = files.journalFolder();
+    this.holes = files.payloadHoles();
     this.fileSizes = new HashMap<>(fileSizes);
     this.states = new HashMap<>(groups.states());
     this.faulty = Set.copyOf(groups.faults().keySet());
@@ -166,6 +168,12 @@ final class PayloadCensus {
     return firstOf(chosen, wantedBytes);
   }
 
+  /** The files that are worth reading to punch holes into them, the most wasteful first. */
+  List<Long> filesToPunch() {
+    return movable(file ->
+        partlyDead.contains(file) && holes.deadBytes(file, this) * FUTILE_PART >= size(file));
+  }
+
   /** As {@link #filesToEmpty}, among the files that no rolls will soon free. */
   List<Long> lastingFilesToEmpty(long wasteBytesMax) {
     List<Long> chosen =
@@ -224,7 +232,7 @@ final class PayloadCensus {
   }
 
   long waste(long file) {
-    return size(file) - neededBytes(file);
+    return Math.max(0, size(file) - neededBytes(file) - holes.bytes(file));
   }
 
   private long waste(List<Long> files) {

@@ -22,9 +22,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds payload files to free, in a background thread. A file is freed when no log needs it. If
- * partly needed files waste too much, or the broker refuses records for lack of space, their
- * payloads move into RocksDB, so a payload moves at most once. The collector only reads; the log
- * writer carries out its {@link Step}s.
+ * partly needed files waste too much, their payloads move into RocksDB, so a payload moves at most
+ * once. While the broker refuses records for lack of space, files first get {@link PayloadHoles},
+ * and payloads move if that is not enough. The collector only reads; the log writer carries out its
+ * {@link Step}s.
  */
 final class PayloadCollector implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadCollector.class);
@@ -52,8 +53,12 @@ final class PayloadCollector implements AutoCloseable {
   /** An entry to store in RocksDB, if its row still points to this place. */
   record Move(long groupId, Entry entry, JournalPlace from) {}
 
-  /** Moves, and the files that no log needs after them. */
-  record Step(List<Move> moves, List<Long> emptiedFiles) {}
+  /** Moves, the files that no log needs after them, and the holes for other files. */
+  record Step(List<Move> moves, List<Long> emptiedFiles, List<PayloadHoles.Plan> holes) {
+    Step(List<Move> moves, List<Long> emptiedFiles) {
+      this(moves, emptiedFiles, List.of());
+    }
+  }
 
   private final RocksFiles files;
   private final GroupTable groups;
@@ -209,11 +214,14 @@ final class PayloadCollector implements AutoCloseable {
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
     long endNanos = System.nanoTime() + pauseNanos + RUN_NANOS_MAX;
-    boolean isFinished = true;
+    long punchedBytes = punch(census, lackingBytes, endNanos);
+    // The next run sees what the holes have really freed.
+    boolean isFinished = punchedBytes == 0;
     Set<Long> wasteful = new TreeSet<>(census.lastingFilesToEmpty(usualWaste));
-    wasteful.addAll(census.filesToEmpty(room.freeBytes() / WASTE_PART, lackingBytes));
+    wasteful.addAll(
+        census.filesToEmpty(room.freeBytes() / WASTE_PART, lackingBytes - punchedBytes));
     for (long file : wasteful) {
-      if (isClosed || System.nanoTime() - endNanos > 0) {
+      if (isOver(endNanos)) {
         return false;
       }
       if (room.canMove(census.neededBytes(file), census.waste(file))) {
@@ -224,6 +232,35 @@ final class PayloadCollector implements AutoCloseable {
       }
     }
     return isFinished;
+  }
+
+  /**
+   * Plans holes until the disk lacks nothing or the time is up, and returns how much less it lacks.
+   */
+  private long punch(PayloadCensus census, long lackingBytes, long endNanos)
+      throws RocksDBException {
+    PayloadHoles holes = files.payloadHoles();
+    List<PayloadHoles.Plan> plans = new ArrayList<>();
+    long freedBytes = 0;
+    for (long file : lackingBytes > 0 ? census.filesToPunch() : List.<Long>of()) {
+      if (freedBytes >= lackingBytes || isOver(endNanos)) {
+        break;
+      }
+      long beforeBytes = holes.bytes(file);
+      PayloadHoles.Plan plan = holes.plan(file, census);
+      if (holes.bytes(file) > beforeBytes) {
+        freedBytes += holes.bytes(file) - beforeBytes;
+        plans.add(plan);
+      }
+    }
+    if (!plans.isEmpty()) {
+      submit(new Step(List.of(), List.of(), plans));
+    }
+    return Math.min(freedBytes, lackingBytes);
+  }
+
+  private boolean isOver(long endNanos) {
+    return isClosed || System.nanoTime() - endNanos > 0;
   }
 
   private void empty(long file, PayloadCensus census) throws RocksDBException {

@@ -50,6 +50,9 @@ final class PayloadFiles implements AutoCloseable {
   /** Files to free after the next sync. */
   private final List<Long> emptied = new ArrayList<>();
 
+  /** Holes to punch after the next sync. */
+  private final List<PayloadHoles.Plan> holes = new ArrayList<>();
+
   /** Files with a failed move in the collector's current run. */
   private final Set<Long> failed = new HashSet<>();
 
@@ -136,6 +139,7 @@ final class PayloadFiles implements AutoCloseable {
         }
         leftBytes -= move.entry().costBytes();
       }
+      holes.addAll(step.holes());
       for (long file : step.emptiedFiles()) {
         if (!failed.contains(file)) {
           record.deleteRange(
@@ -162,12 +166,17 @@ final class PayloadFiles implements AutoCloseable {
     }
   }
 
-  /** Recycles or deletes the emptied files. All rounds so far must be on stable storage. */
+  /**
+   * Punches the planned holes, and recycles or deletes the emptied files. All rounds so far must be
+   * on stable storage.
+   */
   void freeEmptied() {
-    if (emptied.isEmpty()) {
+    if (!awaitsSync()) {
       return;
     }
     groups.awaitRepeatedReads();
+    holes.forEach(plan -> deletions.add(() -> files.payloadHoles().punch(plan)));
+    holes.clear();
     List<Long> surplus = new ArrayList<>();
     for (long file : emptied) {
       Path path = new JournalFile(files.journalFolder(), file).payloadPath();
@@ -175,7 +184,9 @@ final class PayloadFiles implements AutoCloseable {
       // A lent file is deleted instead of recycled: a socket may still be sending it, and must not
       // get another topic's records.
       boolean wasLent = files.payloads().recall(file);
-      boolean isReusable = !wasLent && !room.isScarce() && Files.isWritable(path);
+      // So is one with holes: it lacks blocks, and a punch may still be waiting for it.
+      boolean hasHoles = files.payloadHoles().forget(file);
+      boolean isReusable = !wasLent && !hasHoles && !room.isScarce() && Files.isWritable(path);
       if (bytes != null && !(isReusable && journal.recycle(path, bytes))) {
         surplus.add(file);
       } else {
@@ -234,12 +245,16 @@ final class PayloadFiles implements AutoCloseable {
   }
 
   boolean isIdle() {
-    return emptied.isEmpty() && collector.isIdle();
+    return !awaitsSync() && collector.isIdle();
+  }
+
+  private boolean awaitsSync() {
+    return !emptied.isEmpty() || !holes.isEmpty();
   }
 
   /** Whether a synced round would help to free files. */
   boolean wantsSync() {
-    return !emptied.isEmpty() || collector.hasSteps();
+    return awaitsSync() || collector.hasSteps();
   }
 
   PayloadCollector collector() {

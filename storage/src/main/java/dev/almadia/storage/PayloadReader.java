@@ -106,7 +106,7 @@ final class PayloadReader implements AutoCloseable {
     return (Files.exists(file.path()) ? file.path() : file.payloadPath()).toString();
   }
 
-  private @Nullable Path lend(JournalFile file) {
+  @Nullable Path lend(JournalFile file) {
     return lent.replace(file.number(), true) == null ? null : file.payloadPath();
   }
 
@@ -120,6 +120,11 @@ final class PayloadReader implements AutoCloseable {
    */
   boolean recall(long file) {
     return Boolean.TRUE.equals(lent.remove(file));
+  }
+
+  /** Ends the lending of a file that was never lent. Returns false if it was. */
+  boolean maybeStopLending(long file) {
+    return lent.computeIfPresent(file, (_, wasLent) -> wasLent ? wasLent : null) == null;
   }
 
   /** A file was deleted, or recycled under another number. */

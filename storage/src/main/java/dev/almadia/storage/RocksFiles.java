@@ -61,6 +61,7 @@ final class RocksFiles implements AutoCloseable {
   private final boolean writesDirectly;
   private final Path journalFolder;
   private final PayloadReader payloads;
+  private final PayloadHoles payloadHoles = new PayloadHoles(this);
   private final FoundDamage damage = new FoundDamage();
   private final AtomicLong placedBytes = new AtomicLong();
   private volatile RollingGroups rolling = RollingGroups.NONE;
@@ -456,6 +457,10 @@ final class RocksFiles implements AutoCloseable {
 
   PayloadReader payloads() {
     return payloads;
+  }
+
+  PayloadHoles payloadHoles() {
+    return payloadHoles;
   }
 
   RollingGroups rolling() {

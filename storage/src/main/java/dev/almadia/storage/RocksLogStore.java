@@ -475,6 +475,11 @@ public final class RocksLogStore implements LogStore {
     return writer.rowWriter();
   }
 
+  /** For tests that start a search. */
+  TrimmedRowRemover trimmedRows() {
+    return writer.trimmedRows();
+  }
+
   /** For tests that block the background tasks. */
   TableFileTasks fileWork() {
     return writer.fileWork();

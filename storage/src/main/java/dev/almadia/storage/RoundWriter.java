@@ -67,7 +67,7 @@ final class RoundWriter implements AutoCloseable {
     this.options = options;
     this.rowWriter = new RowWriter(files, room);
     this.payloads = new PayloadFiles(opened, options, groups, counters, directory.points());
-    this.housekeeping = new Housekeeping(opened, options, groups.states(), counters, payloads);
+    this.housekeeping = new Housekeeping(opened, options, groups, counters, payloads);
     this.batch = new RoundBatch(files, groups.states(), groups.faults());
     this.lastRound = journal.lastRound();
     this.syncedRound = journal.syncedRound();
@@ -212,6 +212,10 @@ final class RoundWriter implements AutoCloseable {
 
   TableFileTasks fileWork() {
     return housekeeping.fileWork();
+  }
+
+  TrimmedRowRemover trimmedRows() {
+    return housekeeping.trimmedRows();
   }
 
   void allowPayloadFiles() {
