@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.log;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
@@ -19,6 +20,7 @@ import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,6 +100,9 @@ public final class Scan {
   private long filteredBytes;
   private boolean isFull;
   private boolean isAborted;
+
+  /** The entry of the batch that the sink has now; null if that is from a segment. */
+  private @Nullable Entry current;
 
   /** The batch says itself whether it is aborted, so no aborted range knows it. */
   private boolean carriesFate;
@@ -299,6 +304,13 @@ public final class Scan {
     skipGap(toOffset);
   }
 
+  /** The highest time of the batch that the sink has now, if that is known without its records. */
+  public OptionalLong highestTimeMs(ReadableBatch batch) {
+    return current == null
+        ? OptionalLong.empty()
+        : BatchRecords.highestTimeMs(batch.stored(), current.header().maxTimestampMs());
+  }
+
   private void encode(ReadableBatch batch) {
     if (!losses.isEmpty() && sink.tellsLoss()) {
       stop();
@@ -310,6 +322,7 @@ public final class Scan {
   /** Passes a batch of a segment to the sink, and stops unless that takes all of it. */
   void take(SegmentReader.Batch listed) {
     ByteSlice bytes = listed.bytes();
+    current = null;
     isAborted = listed.isAborted();
     carriesFate = true;
     StoredBatches.Stored batch = StoredBatches.read(bytes);
@@ -330,6 +343,7 @@ public final class Scan {
       if (entry.kind() == EntryKind.STAGED) {
         source.passed(entry);
       } else if (EntryBatches.hasOffsetsFrom(entry, nextOffset)) {
+        current = entry;
         source.read(entry, nextOffset, receiver);
         if (nextOffset < entry.nextOffset()) {
           stop();

@@ -15,6 +15,7 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,9 @@ final class Roll {
       return new Range(firstOffset, endOffset, Long.MAX_VALUE, Long.MAX_VALUE);
     }
   }
+
+  /** What a scan knows of a batch beside its bytes. */
+  private record Scanned(boolean isAborted, OptionalLong highestTimeMs) {}
 
   final long firstOffset;
   final NewFile file;
@@ -161,10 +165,10 @@ final class Roll {
     var page =
         new Scan.Range(
             nextOffset, nextIndex, range.endOffset(), Long.MAX_VALUE, work.limits.stepBytes());
-    List<Boolean> aborted = new ArrayList<>();
+    List<Scanned> scanned = new ArrayList<>();
     Scan.Sink sink =
         (batch, at) -> {
-          aborted.add(at.isAborted());
+          scanned.add(new Scanned(at.isAborted(), at.highestTimeMs(batch)));
           Scan.UNCHANGED.encode(batch, at);
         };
     Scan scan =
@@ -174,7 +178,7 @@ final class Roll {
     }
     try {
       for (int i = 0; i < scan.batches().size(); i++) {
-        add(ByteSlices.of(scan.batches().get(i)), aborted.get(i), range);
+        add(ByteSlices.of(scan.batches().get(i)), scanned.get(i), range);
       }
       writer.flush();
     } finally {
@@ -186,13 +190,13 @@ final class Roll {
     return Math.max(1, scan.bytes());
   }
 
-  private void add(ByteSlice batch, boolean isAborted, Range range) {
+  private void add(ByteSlice batch, Scanned scanned, Range range) {
     boolean isOld =
         range.oldMs() == Long.MAX_VALUE
             || StoredBatches.read(batch).appendTimeMs() <= range.oldMs();
     isOver |= hasOld && !isOld;
     if (!isOver) {
-      writer.add(batch, isAborted);
+      writer.add(batch, scanned.isAborted(), scanned.highestTimeMs());
       hasOld |= isOld;
       isOver =
           writer.bytes() >= range.bytesMax()

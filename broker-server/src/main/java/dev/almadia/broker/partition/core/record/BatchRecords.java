@@ -14,6 +14,7 @@ import dev.almadia.v1.Codec;
 import dev.almadia.v1.ErrorReason;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Looks at the keys and times of a stored batch of any form, and removes records from it. */
@@ -41,6 +42,30 @@ public final class BatchRecords {
     } catch (CodecException e) {
       throw unreadable(batch, e);
     }
+  }
+
+  /**
+   * The highest time of a Kafka producer's records, if the headers prove it. That spares inflating
+   * them. A header has the highest timestamp, but does not show whether some record lacks one, and
+   * so has the append time. In that case the log's highest time has reached the append time too.
+   *
+   * @param logTimeMs the highest time of the log, up to and with this batch
+   */
+  public static OptionalLong highestTimeMs(StoredBatches.Stored batch, long logTimeMs) {
+    if (batch.form() != RecordForm.KAFKA
+        || batch.mirrored() != null
+        || KafkaBatches.isMarker(batch)) {
+      return OptionalLong.empty();
+    }
+    long givenMs = 0;
+    for (KafkaBatch part : KafkaBatches.split(batch.records())) {
+      givenMs = Math.max(givenMs, part.maxTimestampMs());
+    }
+    long appendTimeMs = batch.appendTimeMs();
+    boolean isProven =
+        RecordTimes.of(givenMs, appendTimeMs) == givenMs
+            && (givenMs >= appendTimeMs || logTimeMs < appendTimeMs);
+    return isProven ? OptionalLong.of(givenMs) : OptionalLong.empty();
   }
 
   private static void visitKafka(StoredBatches.Stored stored, Visitor visitor)

@@ -14,6 +14,7 @@ import dev.almadia.raft.core.Invariant;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,11 @@ public final class SegmentWriter {
    * supersede nothing, so their keys are not indexed.
    */
   public void add(ByteSlice bytes, boolean isAborted) {
+    add(bytes, isAborted, OptionalLong.empty());
+  }
+
+  /** The same. If the batch's highest time is known, only a key index needs its records. */
+  public void add(ByteSlice bytes, boolean isAborted, OptionalLong highestTimeMs) {
     StoredBatches.Stored batch = StoredBatches.read(bytes);
     Invariant.check(
         batch.firstOffset() >= endOffset(), "offset {} in a segment twice", batch.firstOffset());
@@ -95,7 +101,11 @@ public final class SegmentWriter {
     isIndexed = !isAborted && !isMarker;
     hasAborted |= isAborted;
     firstMarker = isMarker ? Math.min(firstMarker, batch.nextOffset() - 1) : firstMarker;
-    BatchRecords.forEach(batch, this::visit);
+    if (keys == null && highestTimeMs.isPresent()) {
+      batchTimeMs = highestTimeMs.getAsLong();
+    } else {
+      BatchRecords.forEach(batch, this::visit);
+    }
     batchHead
         .clear()
         .putInt(bytes.length())
