@@ -239,6 +239,9 @@ final class OpenReplica {
       discard();
       return 0;
     }
+    // The list may have got segments that this replica did not roll, as after a restart.
+    SegmentList list = partition.segments().list();
+    alignWith(list.endOffset(), LogTrims.unrolledOffset(view, list));
     Roll roll = growing();
     long endOffset = partition.stableEnd(view);
     if (roll == null || roll.nextOffset() >= endOffset) {
@@ -249,9 +252,9 @@ final class OpenReplica {
     try {
       bytes = roll.append(view, Roll.Range.of(roll.firstOffset, endOffset), mayRead);
     } catch (StoreException | BrokerException e) {
-      // An entry that is not on the disk yet is read in the next turn.
-      if (!(e instanceof StoreException store
-          && store.reason() == StoreException.Reason.NOT_FOUND)) {
+      // The next turn reads an entry that is not on the disk yet, and follows a newer list.
+      if (!(e instanceof StoreException store && store.reason() == StoreException.Reason.NOT_FOUND)
+          && partition.segments().list().endOffset() <= roll.firstOffset) {
         LOG.warn(
             "the open segment of Raft group {} is discarded: {}",
             partition.raftGroupId(),
@@ -259,6 +262,10 @@ final class OpenReplica {
         discardAfterFailure();
         return 0;
       }
+    } catch (RuntimeException e) {
+      // The file may have some of the batches, which the next turn would add again.
+      discardAfterFailure();
+      throw e;
     }
     if (roll.hasLosses()) {
       discardAfterFailure();
