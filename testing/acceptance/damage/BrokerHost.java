@@ -96,7 +96,10 @@ public final class BrokerHost {
         do {
           broker =
               Broker.start(
-                  config, (failed, cause) -> end = "crashed: " + cause, LOG_FAMILIES, 0, DAMAGE_WAIT_MS);
+                  config,
+                  (failed, cause) -> end = "crashed: " + cause,
+                  new Tuning(LOG_FAMILIES, 0, Tuning.DEFAULT.segments()),
+                  DAMAGE_WAIT_MS);
           while (!broker.hasEnded() && !isStopping) {
             Thread.sleep(POLL_MS);
           }

@@ -136,7 +136,7 @@ public final class Broker {
       RepairingLogStore store,
       SegmentFiles segments,
       BrokerTls tls,
-      long listenMs) {
+      Tuning tuning) {
     this.config = config;
     this.fatalHandler = fatalHandler;
     this.directory = directory;
@@ -157,7 +157,7 @@ public final class Broker {
               meters,
               grpcSecurity,
               new SystemPlatform.Loops(peerLoops, clientLoops),
-              listenMs,
+              tuning,
               this::onFatal);
       running =
           new RunningBroker(
@@ -236,35 +236,23 @@ public final class Broker {
     return start(
         config,
         FatalHandler.haltProcess(),
-        StoreOptions.defaults().logs(),
-        config.join().isEmpty() ? LISTEN_MS : LISTEN_TO_JOIN_MS,
+        Tuning.DEFAULT.withListenMs(config.join().isEmpty() ? LISTEN_MS : LISTEN_TO_JOIN_MS),
         DAMAGE_WAIT_MS);
   }
 
   /** Starts a broker that shares its process, as in a demo or a test. */
   public static Broker start(BrokerConfig config, FatalHandler fatalHandler)
       throws StartupException {
-    return start(config, fatalHandler, StoreOptions.defaults().logs());
-  }
-
-  /** Starts a broker whose new directory gets this many log families. Tests start faster so. */
-  static Broker start(BrokerConfig config, FatalHandler fatalHandler, int logFamilies)
-      throws StartupException {
-    return start(config, fatalHandler, logFamilies, 0, 0);
+    return start(config, fatalHandler, Tuning.DEFAULT, 0);
   }
 
   /**
    * Starts a broker.
    *
-   * @param listenMs see {@link Platform#listensBeforeFormingMs}
    * @param damageWaitMs see {@link DamagedDirectory#setAside}; negative to keep a damaged directory
    */
   static Broker start(
-      BrokerConfig config,
-      FatalHandler fatalHandler,
-      int logFamilies,
-      long listenMs,
-      long damageWaitMs)
+      BrokerConfig config, FatalHandler fatalHandler, Tuning tuning, long damageWaitMs)
       throws StartupException {
     BrokerTls tls = BrokerTls.open(config);
     // Opening a directory that cannot be read fails with the reason.
@@ -280,7 +268,7 @@ public final class Broker {
       segments = SegmentDirectory.open(directory);
       store =
           DamagedDirectory.openStore(
-              config, directory, storeOptions(config).withLogs(logFamilies), damageWaitMs);
+              config, directory, storeOptions(config).withLogs(tuning.logFamilies()), damageWaitMs);
     } catch (StoreException e) {
       try (DataDirectory refused = directory) {
         if (refused == null || e.reason() != StoreException.Reason.CORRUPT || damageWaitMs < 0) {
@@ -290,9 +278,9 @@ public final class Broker {
       } catch (StoreException failed) {
         throw new StartupException(e.getMessage() + "; " + failed.getMessage(), failed);
       }
-      return start(config, fatalHandler, logFamilies, listenMs, -1);
+      return start(config, fatalHandler, tuning, -1);
     }
-    Broker broker = new Broker(config, fatalHandler, directory, store, segments, tls, listenMs);
+    Broker broker = new Broker(config, fatalHandler, directory, store, segments, tls, tuning);
     Defects.Scope scope = broker.defects.attach();
     try (scope) {
       broker.open();

@@ -9,6 +9,7 @@ import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.loopback.PeerDoors;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.mirror.MirrorSource;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.tier.ObjectRequests;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
@@ -27,6 +28,7 @@ import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -46,11 +48,12 @@ public final class SystemPlatform implements Platform {
   private static final SecureRandom SECRETS = new SecureRandom();
 
   private final SystemEnvironment environment = new SystemEnvironment();
+  private final MachineLoad machineLoad = new MachineLoad(Path.of("/proc/stat"));
   private final BrokerConfig config;
   private final MeterRegistry meters;
   private final GrpcSecurity security;
   private final Loops loops;
-  private final long listensBeforeFormingMs;
+  private final Tuning tuning;
   private final Pools pools;
   private final ObjectPools objects;
   private final AgentThreads threads;
@@ -59,17 +62,16 @@ public final class SystemPlatform implements Platform {
   /**
    * Creates the thread pools of one broker.
    *
-   * @param listensBeforeFormingMs see {@link #listensBeforeFormingMs}
    * @param onFailure called with thread name and cause if an agent throws
    */
-  public SystemPlatform(
+  SystemPlatform(
       BrokerConfig config,
       MeterRegistry meters,
       GrpcSecurity security,
       Loops loops,
-      long listensBeforeFormingMs,
+      Tuning tuning,
       BiConsumer<String, Throwable> onFailure) {
-    this.listensBeforeFormingMs = listensBeforeFormingMs;
+    this.tuning = tuning;
     String prefix = "almadia-" + config.brokerId() + "-";
     this.config = config;
     this.meters = meters;
@@ -83,7 +85,12 @@ public final class SystemPlatform implements Platform {
 
   @Override
   public long listensBeforeFormingMs() {
-    return listensBeforeFormingMs;
+    return tuning.listenMs();
+  }
+
+  @Override
+  public SegmentLimits segmentLimits() {
+    return tuning.segments();
   }
 
   @Override
@@ -125,9 +132,11 @@ public final class SystemPlatform implements Platform {
 
   @Override
   public double processorLoad() {
-    return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
-        ? system.getCpuLoad()
-        : 0;
+    double ownLoad =
+        ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+            ? system.getCpuLoad()
+            : 0;
+    return Math.max(ownLoad, machineLoad.next());
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.almadia.broker.config.ConfigLoader;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metrics.Defects;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Loop;
@@ -107,7 +108,10 @@ class BrokerDefectsTest {
         .forEach(port -> settings.put(port, "127.0.0.1:0"));
     broker =
         Broker.start(
-            ConfigLoader.load(null, settings), (failed, cause) -> fatal.complete(cause), 1);
+            ConfigLoader.load(null, settings),
+            (failed, cause) -> fatal.complete(cause),
+            new Tuning(1, 0, SegmentLimits.DEFAULT),
+            0);
   }
 
   @AfterEach

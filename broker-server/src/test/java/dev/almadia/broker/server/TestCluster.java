@@ -15,6 +15,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.security.tls.TestCertificates;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.storage.StoreOptions;
@@ -54,6 +55,7 @@ public final class TestCluster implements AutoCloseable {
   private final DefectCheck defects = new DefectCheck();
   private TestCertificates certificates;
   private int logFamilies = LOG_FAMILIES;
+  private SegmentLimits segmentLimits = SegmentLimits.DEFAULT;
   private boolean isForSmokeTest;
 
   public TestCluster(Path folder, int count) throws IOException {
@@ -101,6 +103,12 @@ public final class TestCluster implements AutoCloseable {
   /** New directories get as many log families as those of a real broker. */
   public TestCluster withAllLogFamilies() {
     logFamilies = StoreOptions.defaults().logs();
+    return this;
+  }
+
+  /** Brokers get these sizes and times of segments when they start. */
+  public TestCluster withSegments(SegmentLimits limits) {
+    segmentLimits = limits;
     return this;
   }
 
@@ -181,7 +189,8 @@ public final class TestCluster implements AutoCloseable {
         Broker.start(
             ConfigLoader.load(null, settings),
             (failed, cause) -> defects.addFatal(failed.config().brokerId(), cause),
-            logFamilies);
+            new Tuning(logFamilies, 0, segmentLimits),
+            0);
     defects.watch(broker.config().brokerId(), BrokerDefects.of(broker));
     return broker;
   }
