@@ -300,16 +300,18 @@ class Partition(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., leader_broker_id: _Optional[int] = ..., term: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., commit_index: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaState, _Mapping]]] = ..., group_id: _Optional[int] = ..., target_broker_ids: _Optional[_Iterable[int]] = ..., leaving_broker_ids: _Optional[_Iterable[int]] = ..., log_bytes: _Optional[int] = ..., segments: _Optional[int] = ..., segment_bytes: _Optional[int] = ..., compacted_before: _Optional[int] = ..., compaction_late_ms: _Optional[int] = ..., log_end_offset: _Optional[int] = ..., uploaded_bytes: _Optional[int] = ..., uploaded_local_bytes: _Optional[int] = ..., upload_late_ms: _Optional[int] = ..., backup_age_ms: _Optional[int] = ..., copy_bytes: _Optional[int] = ...) -> None: ...
 
 class PartitionImpact(_message.Message):
-    __slots__ = ["bytes", "log_start_offset", "partition", "records"]
+    __slots__ = ["bytes", "freed_bytes", "log_start_offset", "partition", "records"]
     BYTES_FIELD_NUMBER: _ClassVar[int]
+    FREED_BYTES_FIELD_NUMBER: _ClassVar[int]
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     bytes: int
+    freed_bytes: int
     log_start_offset: int
     partition: int
     records: int
-    def __init__(self, partition: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., freed_bytes: _Optional[int] = ...) -> None: ...
 
 class PartitionSource(_message.Message):
     __slots__ = ["cluster_id", "group_id", "partition", "restore_time_ms", "start_offset", "start_term"]
@@ -468,16 +470,18 @@ class RestoredTopic(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[int] = ..., records: _Optional[int] = ..., bytes: _Optional[int] = ..., newest_append_ms: _Optional[int] = ..., incomplete_partitions: _Optional[_Iterable[int]] = ..., gaps: _Optional[_Iterable[_Union[RestoreGap, _Mapping]]] = ..., problems: _Optional[_Iterable[str]] = ..., rebuilt_partitions: _Optional[_Iterable[int]] = ..., expired_records: _Optional[int] = ..., expired_by: _Optional[_Iterable[str]] = ..., history: _Optional[int] = ..., histories: _Optional[_Iterable[_Union[StoreHistory, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class RetentionImpact(_message.Message):
-    __slots__ = ["bytes", "partitions", "records", "unknown_partitions"]
+    __slots__ = ["bytes", "freed_bytes", "partitions", "records", "unknown_partitions"]
     BYTES_FIELD_NUMBER: _ClassVar[int]
+    FREED_BYTES_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     UNKNOWN_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     bytes: int
+    freed_bytes: int
     partitions: _containers.RepeatedCompositeFieldContainer[PartitionImpact]
     records: int
     unknown_partitions: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, records: _Optional[int] = ..., bytes: _Optional[int] = ..., partitions: _Optional[_Iterable[_Union[PartitionImpact, _Mapping]]] = ..., unknown_partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, records: _Optional[int] = ..., bytes: _Optional[int] = ..., partitions: _Optional[_Iterable[_Union[PartitionImpact, _Mapping]]] = ..., unknown_partitions: _Optional[_Iterable[int]] = ..., freed_bytes: _Optional[int] = ...) -> None: ...
 
 class SettingSources(_message.Message):
     __slots__ = ["cluster", "own"]
@@ -626,14 +630,16 @@ class TrimPartitionRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., before_offset: _Optional[int] = ..., validate_only: bool = ...) -> None: ...
 
 class TrimPartitionResponse(_message.Message):
-    __slots__ = ["log_start_offset", "removed_bytes", "removed_records"]
+    __slots__ = ["freed_bytes", "log_start_offset", "removed_bytes", "removed_records"]
+    FREED_BYTES_FIELD_NUMBER: _ClassVar[int]
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     REMOVED_BYTES_FIELD_NUMBER: _ClassVar[int]
     REMOVED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    freed_bytes: int
     log_start_offset: int
     removed_bytes: int
     removed_records: int
-    def __init__(self, log_start_offset: _Optional[int] = ..., removed_records: _Optional[int] = ..., removed_bytes: _Optional[int] = ...) -> None: ...
+    def __init__(self, log_start_offset: _Optional[int] = ..., removed_records: _Optional[int] = ..., removed_bytes: _Optional[int] = ..., freed_bytes: _Optional[int] = ...) -> None: ...
 
 class UpdateTopicDefaultsRequest(_message.Message):
     __slots__ = ["defaults", "etag", "update_mask", "validate_only"]

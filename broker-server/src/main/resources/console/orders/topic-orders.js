@@ -58,8 +58,9 @@ export const createTopic = () => ({
 });
 
 /** @param {Api.RetentionImpact} impact */
-const impactNotice = ({ records, bytes, unknownPartitions = [] }) => [
+const impactNotice = ({ records, bytes, freedBytes, unknownPartitions = [] }) => [
   num(records) > 0 && notice('warn', `This permanently removes ${upToRecords(records)} (${formatBytes(bytes)}).`),
+  num(records) > 0 && freedBytes !== undefined && muted(`It frees ${formatBytes(freedBytes)} of disk per replica.`),
   unknownPartitions.length > 0 && notice('warn', `${plural(unknownPartitions.length, 'partition')} did not answer and may lose records.`),
   num(records) + unknownPartitions.length === 0 && muted('No record is removed now.'),
 ];

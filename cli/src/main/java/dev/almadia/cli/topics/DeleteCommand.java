@@ -63,7 +63,11 @@ final class DeleteCommand extends ClientCommand {
       }
       if (validateOnly) {
         topics.forEach(topic ->
-            report(topic, "valid; nothing was deleted" + AffectedQueues.describe(admin, topic)));
+            report(
+                topic,
+                "valid; nothing was deleted"
+                    + FreedSpace.ofDeletion(admin, topic)
+                    + AffectedQueues.describe(admin, topic)));
         return ExitCode.OK;
       }
       if (asks) {

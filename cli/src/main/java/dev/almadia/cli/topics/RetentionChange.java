@@ -58,7 +58,10 @@ final class RetentionChange {
                 + Units.bytes(impact.getBytes())
                 + ") of "
                 + impact.getPartitionsCount()
-                + (impact.getPartitionsCount() == 1 ? " partition" : " partitions");
+                + (impact.getPartitionsCount() == 1 ? " partition" : " partitions")
+                + (impact.hasFreedBytes()
+                    ? ", which frees " + FreedSpace.text(impact.getFreedBytes())
+                    : "");
     return impact.getUnknownPartitionsCount() == 0
         ? removed
         : removed

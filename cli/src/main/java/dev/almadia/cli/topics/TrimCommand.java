@@ -18,6 +18,7 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.TrimPartitionRequest;
 import dev.almadia.v1.TrimPartitionResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -75,15 +76,28 @@ final class TrimCommand extends AdminCommand {
   protected int run(Admin admin) {
     Map<PartitionName, Long> ends = until.all ? ends(admin) : end(until.beforeOffset);
     if (dryRun) {
-      long records = trim(admin, ends, true);
-      console.say("would remove " + OffsetCounts.records(records) + "; nothing was removed");
+      List<TrimPartitionResponse> planned = trim(admin, ends, true);
+      console.say("would remove " + records(planned) + freed(planned) + "; nothing was removed");
       return ExitCode.OK;
     }
     if (!yes) {
       confirm(admin, ends);
     }
-    console.say("removed " + OffsetCounts.records(trim(admin, ends, false)));
+    console.say("removed " + records(trim(admin, ends, false)));
     return ExitCode.OK;
+  }
+
+  private static String records(List<TrimPartitionResponse> trims) {
+    return OffsetCounts.records(
+        trims.stream().mapToLong(TrimPartitionResponse::getRemovedRecords).sum());
+  }
+
+  /** Empty if a leader does not tell. */
+  private static String freed(List<TrimPartitionResponse> trims) {
+    long bytes = trims.stream().mapToLong(TrimPartitionResponse::getFreedBytes).sum();
+    return trims.stream().allMatch(TrimPartitionResponse::hasFreedBytes)
+        ? ", which frees " + FreedSpace.text(bytes)
+        : "";
   }
 
   private Map<PartitionName, Long> end(@Nullable Long beforeOffset) {
@@ -136,14 +150,15 @@ final class TrimCommand extends AdminCommand {
         .build();
   }
 
-  /** Returns how many records went, or would. */
-  private long trim(Admin admin, Map<PartitionName, Long> ends, boolean validateOnly) {
+  /** Returns what went from each partition, or would. */
+  private List<TrimPartitionResponse> trim(
+      Admin admin, Map<PartitionName, Long> ends, boolean validateOnly) {
     Table table = new Table("PARTITION", "LOG START", OffsetCounts.heading("RECORDS"), "SIZE");
     JsonArray tree = new JsonArray();
-    long records = 0;
+    List<TrimPartitionResponse> trims = new ArrayList<>();
     for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {
       TrimPartitionResponse trimmed = admin.trimPartition(request(end, validateOnly));
-      records += trimmed.getRemovedRecords();
+      trims.add(trimmed);
       table.row(
           end.getKey(),
           trimmed.getLogStartOffset(),
@@ -159,6 +174,6 @@ final class TrimCommand extends AdminCommand {
       tree.add(item);
     }
     output().tree(tree, table);
-    return records;
+    return trims;
   }
 }

@@ -300,11 +300,18 @@ class SameResultsTest {
       same("ListOffsets " + n, place -> listOffsets(place, TIME_MS + n));
       same("time " + n, place -> resolve(place, Position.newBuilder().setTimestampMs(TIME_MS + n)));
       same("tail " + n, place -> resolve(place, Position.newBuilder().setTailRecords(n)));
-      same("trim " + n, place -> trim(place, n, true).toBuilder().clearRemovedBytes().build());
+      same(
+          "trim " + n,
+          place -> trim(place, n, true).toBuilder().clearRemovedBytes().clearFreedBytes().build());
       sameBytes("trim " + n, place -> trim(place, n, true).getRemovedBytes());
       same(
           "preview " + n,
-          place -> preview(place, n + 1).toBuilder().clearBytes().clearPartitions().build());
+          place ->
+              preview(place, n + 1).toBuilder()
+                  .clearBytes()
+                  .clearFreedBytes()
+                  .clearPartitions()
+                  .build());
       sameBytes("preview " + n, place -> preview(place, n + 1).getBytes());
     }
     for (int number = 0; number < KEYS; number++) {

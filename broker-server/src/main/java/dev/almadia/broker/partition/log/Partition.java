@@ -74,6 +74,7 @@ public final class Partition {
   private final LogReader reader;
   private final UnreadableEntries unreadable;
   private final LogTrims trims;
+  private final TrimmedSpace space;
   private final PartitionSegments segments;
   private final KeyLookup keys;
   private final PartitionMemory memory;
@@ -93,6 +94,7 @@ public final class Partition {
     this.unreadable = new UnreadableEntries(shared, raftGroupId);
     this.reader = new LogReader(shared, raftGroupId, machine, segments, unreadable);
     this.trims = new LogTrims(shared, raftGroupId, machine, segments, unreadable);
+    this.space = new TrimmedSpace(shared, raftGroupId, trims, segments);
     this.queues = new PartitionQueues(shared, raftGroupId, machine.queues());
     this.memory = new PartitionMemory(shared, raftGroupId);
     this.applied = new AppliedEntries(shared.segments().applied(), raftGroupId);
@@ -102,6 +104,10 @@ public final class Partition {
 
   public long raftGroupId() {
     return raftGroupId;
+  }
+
+  public TrimmedSpace space() {
+    return space;
   }
 
   /**

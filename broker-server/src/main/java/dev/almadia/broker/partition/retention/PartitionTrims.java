@@ -87,6 +87,9 @@ public final class PartitionTrims {
                 "must not be negative"));
   }
 
+  /** A trim point, and the disk space that it gives back to each replica. */
+  private record Found(TrimPoint cut, long freedBytes) {}
+
   /** One call. One step at a time, each on the thread that ended the last. */
   private final class Trim implements LeaderCall.Steps<TrimPartitionResponse> {
     private final TrimPartitionRequest request;
@@ -96,7 +99,7 @@ public final class PartitionTrims {
     private final RetryBudget budget = RetryBudget.of(context, deadline, BUDGET_MS);
 
     /** The first trim that was requested; null before that. */
-    private @Nullable TrimPoint asked;
+    private @Nullable Found asked;
 
     Trim(TrimPartitionRequest request, CallContext call) {
       this.request = request;
@@ -142,11 +145,16 @@ public final class PartitionTrims {
       Partition partition = partitions.get(local.raftGroupId());
       return partition
           .confirmLeader()
-          .thenCompose(view -> partition.read(context.readPool(), () -> find(partition, view)))
-          .thenCompose(cut -> trim(partition, cut));
+          .thenCompose(view ->
+              partition
+                  .space()
+                  .isDiskLow()
+                  .thenCompose(isLow ->
+                      partition.read(context.readPool(), () -> find(partition, view, isLow))))
+          .thenCompose(found -> trim(partition, found));
     }
 
-    private TrimPoint find(Partition partition, GroupView view) {
+    private Found find(Partition partition, GroupView view, boolean isDiskLow) {
       partition.trims().checkOwn(request.getTopic()).require();
       long before = request.getBeforeOffset();
       if (before > view.highWatermark()) {
@@ -161,26 +169,27 @@ public final class PartitionTrims {
         if (log.endOffset() < before) {
           throw new BrokerException(notNow()); // the leader's own disk is behind
         }
-        return TrimPoint.before(log, before);
+        TrimPoint cut = TrimPoint.before(log, before);
+        return new Found(cut, partition.space().freedBy(cut, isDiskLow));
       } catch (StoreException e) {
         context.raft().report(view.groupId(), e);
         throw e;
       }
     }
 
-    private CompletableFuture<TrimPartitionResponse> trim(Partition partition, TrimPoint cut) {
-      TrimPoint first = asked == null ? cut : asked;
-      if (cut.isNothing() || request.getValidateOnly()) {
+    private CompletableFuture<TrimPartitionResponse> trim(Partition partition, Found found) {
+      Found first = asked == null ? found : asked;
+      if (found.cut().isNothing() || request.getValidateOnly()) {
         return CompletableFuture.completedFuture(answer(first));
       }
       asked = first;
-      return advance(partition, cut);
+      return advance(partition, found.cut()).thenApply(_ -> answer(first));
     }
 
-    private CompletableFuture<TrimPartitionResponse> advance(Partition partition, TrimPoint cut) {
+    private CompletableFuture<Ok> advance(Partition partition, TrimPoint cut) {
       GroupView view = partition.view();
       if (view != null && view.logStartOffset() >= cut.startOffset()) {
-        return CompletableFuture.completedFuture(answer(asked == null ? cut : asked));
+        return CompletableFuture.completedFuture(Ok.OK);
       }
       long pauseMs = view == null || view.role() != Role.LEADER ? -1 : budget.nextPauseMs();
       if (pauseMs < 0) {
@@ -190,11 +199,13 @@ public final class PartitionTrims {
       return Async.pause(context, pauseMs).thenCompose(_ -> advance(partition, cut));
     }
 
-    private TrimPartitionResponse answer(TrimPoint cut) {
+    private TrimPartitionResponse answer(Found found) {
+      TrimPoint cut = found.cut();
       return TrimPartitionResponse.newBuilder()
           .setLogStartOffset(cut.startOffset())
           .setRemovedRecords(cut.records())
           .setRemovedBytes(cut.bytes())
+          .setFreedBytes(found.freedBytes())
           .build();
     }
 

@@ -102,6 +102,10 @@ public final class RetentionImpacts {
             .setBytes(sum.getBytes() + impact.getBytes());
       }
     }
+    if (sum.getPartitionsList().stream().allMatch(PartitionImpact::hasFreedBytes)) {
+      sum.setFreedBytes(
+          sum.getPartitionsList().stream().mapToLong(PartitionImpact::getFreedBytes).sum());
+    }
     return sum.build();
   }
 
@@ -132,7 +136,10 @@ public final class RetentionImpacts {
           reads.add(
               Async.watched(
                       partition
-                          .read(lane, () -> measure(partition, view, limits))
+                          .space()
+                          .isDiskLow()
+                          .thenCompose(isLow ->
+                              partition.read(lane, () -> measure(partition, view, limits, isLow)))
                           .thenAccept(impact -> impacts.put(raftGroupId, impact)))
                   .exceptionally(thrown -> {
                     LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);
@@ -148,13 +155,15 @@ public final class RetentionImpacts {
             MeasureRetentionResponse.newBuilder().putAllImpacts(new TreeMap<>(impacts)).build());
   }
 
-  private PartitionImpact measure(Partition partition, GroupView view, RetentionLimits limits) {
+  private PartitionImpact measure(
+      Partition partition, GroupView view, RetentionLimits limits, boolean isDiskLow) {
     try {
       TrimPoint cut = partition.trims().preview(view, limits);
       return PartitionImpact.newBuilder()
           .setLogStartOffset(cut.startOffset())
           .setRecords(cut.records())
           .setBytes(cut.bytes())
+          .setFreedBytes(partition.space().freedBy(cut, isDiskLow))
           .build();
     } catch (StoreException e) {
       context.raft().report(view.groupId(), e);

@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
+import dev.almadia.broker.partition.core.segment.FirstSegment;
 import dev.almadia.broker.partition.core.segment.Job;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
@@ -53,6 +54,7 @@ final class JobRunner {
       case Job.Adopt _ -> adopt(placed);
       case Job.GiveUpFile _ -> commit(SegmentChange.newBuilder());
       case Job.MarkUploads mark -> changes.mark(mark.uploadedBefore());
+      case Job.Shorten shorten -> jobs.shortenings.run(() -> shorten(shorten.first()));
       case Job.Roll roll -> roll(roll);
       case Job.IndexKeys index ->
           jobs.queuesOf(partition.raftGroupId())
@@ -120,6 +122,19 @@ final class JobRunner {
               TieringRules.adoption(
                   list, term, changes.epoch(), manifest, work.limits.adoptedMax()));
         });
+  }
+
+  /** Starts at the newest trim, since the list may have changed while the job waited. */
+  private CompletableFuture<Ok> shorten(FirstSegment first) {
+    GroupView _ = changes.view();
+    SegmentList list = partition.segments().list();
+    if (!FirstSegment.isCut(list) || !list.segments().getFirst().equals(first.segment())) {
+      throw SegmentChanges.outdated();
+    }
+    long startOffset = list.state().getStartOffset();
+    return jobs.builds
+        .shorten(partition, changes.newName(startOffset), first, startOffset)
+        .thenCompose(this::list);
   }
 
   private CompletableFuture<Ok> roll(Job.Roll roll) {

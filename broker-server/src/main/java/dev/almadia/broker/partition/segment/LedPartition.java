@@ -10,6 +10,7 @@ import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
+import dev.almadia.broker.partition.core.segment.FirstSegment;
 import dev.almadia.broker.partition.core.segment.Job;
 import dev.almadia.broker.partition.core.segment.JobProblems;
 import dev.almadia.broker.partition.core.segment.PlannerState;
@@ -60,6 +61,9 @@ final class LedPartition {
   private boolean isBusy;
   private boolean isClosed;
 
+  /** Whether a replica's disk was low when the first segment was last seen cut. */
+  private boolean isDiskLow;
+
   /** Lets an operator's change start; null if none waits. */
   private @Nullable CompletableFuture<Ok> waiting;
 
@@ -84,6 +88,7 @@ final class LedPartition {
   SegmentReport turn(GroupView view, PartitionOfTopic placed) {
     changes.watchHolders(view, !placed.partition().isSettled());
     returning.watch(view);
+    watchDisks();
     backup.measure(view, () -> unrolledMs(view));
     advance();
     backup.advance();
@@ -94,6 +99,23 @@ final class LedPartition {
       passTurn.adjustRate(progress.getLateMs());
     }
     return progress;
+  }
+
+  /** The answer comes from the shard, and the partition may be asleep by the next turn. */
+  private void watchDisks() {
+    if (!FirstSegment.isCut(partition.segments().list())) {
+      isDiskLow = false;
+      return;
+    }
+    Async.whenDone(
+        work.onThread(partition.space().isDiskLow()),
+        (isLow, thrown) -> {
+          boolean wasLow = isDiskLow;
+          isDiskLow = Boolean.TRUE.equals(isLow);
+          if (isDiskLow && !wasLow) {
+            advance();
+          }
+        });
   }
 
   private String problem() {
@@ -242,7 +264,13 @@ final class LedPartition {
             broker.nanoTime(),
             work.room(false),
             jobs.journal.multiple()),
+        this::firstSegment,
         () -> logFacts(placed));
+  }
+
+  private @Nullable FirstSegment firstSegment() {
+    GroupView view = partition.view();
+    return view == null ? null : partition.space().first(view, isDiskLow);
   }
 
   private SegmentFacts.Log logFacts(PartitionOfTopic placed) {

@@ -13,6 +13,7 @@ import dev.almadia.v1.ErrorReason;
 import io.micrometer.core.instrument.Counter;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,18 +24,35 @@ final class NewFile {
   private final SegmentWork work;
   private final Partition partition;
   private final String name;
-  private final boolean freesSpace;
+  private final LongSupplier roomBytes;
   private final Counter written;
   private SegmentFiles.@Nullable Output output;
   private long bytes;
 
   /** The file has this name until it is kept. The job is a label of the metric. */
   NewFile(SegmentWork work, Partition partition, String name, String job, boolean freesSpace) {
+    this(work, partition, name, job, () -> work.room(freesSpace));
+  }
+
+  private NewFile(
+      SegmentWork work, Partition partition, String name, String job, LongSupplier roomBytes) {
     this.work = work;
     this.partition = partition;
     this.name = name;
-    this.freesSpace = freesSpace;
+    this.roomBytes = roomBytes;
     this.written = Metric.SEGMENT_WRITTEN_BYTES.counter(work.broker.meters(), job);
+  }
+
+  /**
+   * A file of about this size, which replaces a larger one. It may use the reserve, but must leave
+   * as much free as it takes.
+   */
+  static NewFile shorter(
+      SegmentWork work, Partition partition, String name, String job, long fileBytes) {
+    LongSupplier roomBytes = () -> work.allowance.freeBytes().getAsLong() - fileBytes;
+    NewFile file = new NewFile(work, partition, name, job, roomBytes);
+    file.checkRoom(fileBytes);
+    return file;
   }
 
   long bytes() {
@@ -46,8 +64,8 @@ final class NewFile {
     return Objects.requireNonNull(output);
   }
 
-  void write(ByteSlice more) {
-    if (work.room(freesSpace) < more.length()) {
+  private void checkRoom(long moreBytes) {
+    if (roomBytes.getAsLong() < moreBytes) {
       throw new BrokerException(
           BrokerError.of(
               ErrorReason.ERROR_REASON_DISK_FULL,
@@ -57,6 +75,10 @@ final class NewFile {
               "free_bytes",
               work.allowance.freeBytes().getAsLong()));
     }
+  }
+
+  void write(ByteSlice more) {
+    checkRoom(more.length());
     if (output == null) {
       output = work.partitions.segments().files().create(partition.raftGroupId(), name);
     }

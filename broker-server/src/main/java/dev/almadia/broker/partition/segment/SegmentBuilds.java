@@ -5,6 +5,7 @@ import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.FirstSegment;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.core.segment.SegmentReader;
 import dev.almadia.broker.partition.core.segment.SegmentWriter;
@@ -14,7 +15,6 @@ import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
-import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.ReadSegmentRequest;
 import dev.almadia.internal.v1.ReadSegmentResponse;
 import dev.almadia.internal.v1.Segment;
@@ -23,6 +23,7 @@ import dev.almadia.storage.SegmentFiles;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -128,34 +129,71 @@ final class SegmentBuilds {
       List<Segment> inputs,
       LongPredicate stays,
       long expiredBefore) {
+    NewFile file = new NewFile(work, partition, name, "rewrite", true);
     return rewrite(
         partition,
-        name,
-        inputs,
-        true,
+        file,
+        new Inputs(name, inputs, true),
         (writer, batch) -> addSurvivors(writer, batch, stays, expiredBefore));
   }
 
   /** Makes one segment without a key index from adjacent ones, and keeps every batch. */
   CompletableFuture<Segment> join(Partition partition, String name, List<Segment> inputs) {
-    return rewrite(
-        partition,
-        name,
-        inputs,
-        false,
-        (writer, batch) -> writer.add(batch.bytes(), batch.isAborted()));
+    NewFile file = new NewFile(work, partition, name, "rewrite", false);
+    return rewrite(partition, file, new Inputs(name, inputs, false), SegmentBuilds::addWhole);
+  }
+
+  /** Makes a segment of the first one's batches from an offset on. It reads no earlier block. */
+  CompletableFuture<Segment> shorten(
+      Partition partition, String name, FirstSegment first, long startOffset) {
+    Segment whole = first.segment();
+    NewFile file = NewFile.shorter(work, partition, name, "rewrite", first.restFileBytes());
+    // The trim may have ended inside a batch, which stays whole.
+    long readOffset =
+        partition.segments().read(whole, reader -> reader.read(startOffset, 0)).stream()
+            .limit(1)
+            .mapToLong(batch -> StoredBatches.read(batch.bytes()).firstOffset())
+            .reduce(startOffset, Math::min);
+    var inputs = new Inputs(name, List.of(whole), whole.hasKeys(), startOffset, readOffset);
+    return rewrite(partition, file, inputs, SegmentBuilds::addWhole);
+  }
+
+  private static void addWhole(SegmentWriter writer, SegmentReader.Batch batch) {
+    writer.add(batch.bytes(), batch.isAborted(), OptionalLong.of(batch.highestTimeMs()));
+  }
+
+  /**
+   * The adjacent segments from which a rewrite makes the one with this name.
+   *
+   * @param firstOffset where the new range begins
+   * @param readOffset no batch before it is read
+   */
+  private record Inputs(
+      String name, List<Segment> segments, boolean indexesKeys, long firstOffset, long readOffset) {
+    Inputs(String name, List<Segment> segments, boolean indexesKeys) {
+      this(name, segments, indexesKeys, segments.getFirst().getFirstOffset(), 0);
+    }
+
+    Segment describe(Segment.Builder written) {
+      segments.forEach(segment -> written.addAllLost(LostRanges.from(segment, firstOffset)));
+      return written
+          .setName(name)
+          .setFirstOffset(firstOffset)
+          .setEndOffset(segments.getLast().getEndOffset())
+          .setFirstAppendMs(segments.getFirst().getFirstAppendMs())
+          .setLastAppendMs(segments.getLast().getLastAppendMs())
+          .build();
+    }
   }
 
   private CompletableFuture<Segment> rewrite(
       Partition partition,
-      String name,
-      List<Segment> inputs,
-      boolean indexesKeys,
+      NewFile file,
+      Inputs inputs,
       BiConsumer<SegmentWriter, SegmentReader.Batch> add) {
-    NewFile file = new NewFile(work, partition, name, "rewrite", indexesKeys);
-    SegmentWriter writer = writerOf(file, indexesKeys);
-    Deque<Segment> left = new ArrayDeque<>(inputs);
-    long[] nextOffset = {0};
+    SegmentWriter writer = writerOf(file, inputs.indexesKeys());
+    Deque<Segment> left = new ArrayDeque<>(inputs.segments());
+    long[] nextOffset = {inputs.readOffset()};
     LongSupplier step =
         () -> {
           if (left.isEmpty()) {
@@ -182,24 +220,9 @@ final class SegmentBuilds {
           }
           return bytes;
         };
-    Segment first = inputs.get(0);
-    Segment last = inputs.get(inputs.size() - 1);
     return file.keep(
         work.unhurried(partition.raftGroupId(), step)
-            .thenApply(ok ->
-                writer
-                    .finish()
-                    .setName(name)
-                    .setFirstOffset(first.getFirstOffset())
-                    .setEndOffset(last.getEndOffset())
-                    .setFirstAppendMs(first.getFirstAppendMs())
-                    .setLastAppendMs(last.getLastAppendMs())
-                    .addAllLost(lossesOf(inputs))
-                    .build()));
-  }
-
-  private static List<LostRange> lossesOf(List<Segment> segments) {
-    return segments.stream().flatMap(segment -> LostRanges.from(segment, 0).stream()).toList();
+            .thenApply(ok -> inputs.describe(writer.finish())));
   }
 
   /** Adds the records of a batch that stay. A batch that loses no record keeps its bytes. */
@@ -241,13 +264,11 @@ final class SegmentBuilds {
    */
   CompletableFuture<Segment> copy(
       Partition partition, Segment segment, int brokerId, boolean isListed) {
+    boolean freesSpace = (segment.hasKeys() || work.isTiered(partition.raftGroupId())) && !isListed;
     NewFile file =
-        new NewFile(
-            work,
-            partition,
-            segment.getName(),
-            "copy",
-            (segment.hasKeys() || work.isTiered(partition.raftGroupId())) && !isListed);
+        partition.segments().list().isShortenedBy(segment)
+            ? NewFile.shorter(work, partition, segment.getName(), "copy", segment.getFileBytes())
+            : new NewFile(work, partition, segment.getName(), "copy", freesSpace);
     CRC32C crc = new CRC32C();
     var request =
         ReadSegmentRequest.newBuilder()

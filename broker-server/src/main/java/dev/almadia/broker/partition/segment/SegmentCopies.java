@@ -254,7 +254,7 @@ public final class SegmentCopies {
   private CompletableFuture<Boolean> make(Partition partition, PrepareSegmentRequest request) {
     Segment segment = request.getSegment();
     Supplier<CompletableFuture<Segment>> copy =
-        () -> builds.copy(partition, segment, request.getBrokerId(), false);
+        () -> work.start(() -> builds.copy(partition, segment, request.getBrokerId(), false));
     CompletableFuture<Segment> made =
         request.getRolled()
             ? builds

@@ -60,6 +60,12 @@ public final class SegmentJobs implements AutoCloseable {
   /** For jobs that may wait for it, so that an outage stops no others. */
   private final Queues remote;
 
+  /**
+   * For the shortening of first segments. A turn lasts until the change is applied, so that a full
+   * disk does not get the new files of many partitions before an old one can go.
+   */
+  final Turns shortenings;
+
   private final BrokerContext broker;
   private final SegmentCopies copies;
   private final ListedSources sources;
@@ -91,6 +97,7 @@ public final class SegmentJobs implements AutoCloseable {
     this.sources = new ListedSources(work);
     this.local = new Queues(work.newTurns(1), work.newTurns(1));
     this.remote = new Queues(work.newTurns(1), work.newTurns(1));
+    this.shortenings = work.newTurns(1);
     Metric.COMPACTION_LATE_TIME.read(broker.meters(), this, jobs -> jobs.lateMs / 1e3);
     Metric.UPLOAD_LATE_TIME.read(broker.meters(), this, jobs -> jobs.uploadLateMs / 1e3);
     Metric.BACKUP_AGE.read(broker.meters(), this, jobs -> jobs.backupAgeMs / 1e3);

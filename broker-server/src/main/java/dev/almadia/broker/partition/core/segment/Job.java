@@ -11,6 +11,7 @@ public sealed interface Job {
   enum Kind {
     /** Jobs that all others depend on. While these pause, all jobs do. */
     BASIC,
+    SHORTENING,
     ROLL,
     KEY_INDEX,
     PASS,
@@ -19,6 +20,7 @@ public sealed interface Job {
 
   default Kind kind() {
     return switch (this) {
+      case Shorten _ -> Kind.SHORTENING;
       case Roll _ -> Kind.ROLL;
       case IndexKeys _ -> Kind.KEY_INDEX;
       case StartPass _, ContinuePass _ -> Kind.PASS;
@@ -34,6 +36,9 @@ public sealed interface Job {
 
   /** Notes in the list that the object store has the segments before an offset. */
   record MarkUploads(long uploadedBefore) implements Job {}
+
+  /** Replaces the first segment by its part that is not trimmed. */
+  record Shorten(FirstSegment first) implements Job {}
 
   /**
    * Makes a segment of the oldest records in the log. It ends at the last stable offset, or earlier

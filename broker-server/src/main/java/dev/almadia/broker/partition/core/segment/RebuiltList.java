@@ -51,9 +51,17 @@ public record RebuiltList(SegmentList list, List<Hole> holes, long forkOffset) {
     boolean canReplace(Found older) {
       return (stamp.version() > older.stamp.version() || stamp.term() > older.stamp.term())
           && (summary.hasKeys()
+              || isRestOf(older)
               || (stamp.epoch() == Lineage.NONE
                   && first() <= older.first()
                   && end() >= older.end()));
+    }
+
+    /** A segment may be shortened after a trim, while its upload is under way. */
+    private boolean isRestOf(Found older) {
+      return stamp.epoch() == older.stamp.epoch()
+          && first() >= older.first()
+          && end() == older.end();
     }
   }
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * as a supplier if it is costly or can fail, and the planner gets it only when it needs it.
  *
  * @param hasUnlistedFile whether the disk has a segment that this leader made for the next change
+ * @param first null unless a trim has cut the first segment, and the leader's file is intact
  * @param log throws if the leader's term has ended
  */
 public record SegmentFacts(
@@ -26,6 +27,7 @@ public record SegmentFacts(
     BooleanSupplier hasUnlistedFile,
     Store store,
     Broker broker,
+    Supplier<@Nullable FirstSegment> first,
     Supplier<Log> log) {
   /**
    * The partition in the object store.

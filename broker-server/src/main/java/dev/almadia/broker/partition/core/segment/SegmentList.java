@@ -214,6 +214,13 @@ public final class SegmentList {
         && state.getSegments(number).getName().equals(segment.getName());
   }
 
+  /** Whether a new segment is the rest of the first one, without its trimmed records. */
+  public boolean isShortenedBy(Segment segment) {
+    return !isEmpty()
+        && segment.getFirstOffset() > state.getSegments(0).getFirstOffset()
+        && segment.getEndOffset() == state.getSegments(0).getEndOffset();
+  }
+
   /** The name of a new segment. It has the {@link Stamp} of this version. */
   public String newName(long term, int random, int epoch) {
     return stamp(term) + Integer.toHexString(random) + (epoch == Lineage.NONE ? "" : "-" + epoch);

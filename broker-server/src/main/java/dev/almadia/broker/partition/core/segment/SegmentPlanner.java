@@ -29,8 +29,11 @@ import org.jspecify.annotations.Nullable;
  *       roll. Or the next job may fail again, and leave one more file each time.
  *   <li><b>Mark uploads.</b> It costs one entry. Manifests, the freeing of disks and the passes of
  *       a tiered topic all wait for it.
+ *   <li><b>Shorten the first segment.</b> It frees space, which the later jobs need. It waits while
+ *       a pass has the turn, because that would leave the new segment out, and still remove the
+ *       tombstones of its values.
  *   <li><b>Roll.</b> The log is cut, uploaded and compacted only as far as it is rolled. A busy
- *       partition always has a roll due, so a roll lets job 5 or 6 go first if the last job was a
+ *       partition always has a roll due, so a roll lets job 6 or 7 go first if the last job was a
  *       roll too. Then neither starves the other.
  *   <li><b>Index keys,</b> newest segment first, as a look-up reads them. A pass needs the key
  *       index of every segment.
@@ -42,9 +45,9 @@ import org.jspecify.annotations.Nullable;
  *       while a pass is due, because the pass joins the same segments.
  * </ol>
  *
- * <p>Only compacted topics have jobs 5 and 6, and only tiered topics merge. {@link
- * CompactionRules}, {@link TieringRules} and {@link RollRules} say when a job is due. A pass is the
- * only job that removes records.
+ * <p>Only compacted topics have jobs 6 and 7, and only tiered topics merge. {@link
+ * CompactionRules}, {@link TieringRules}, {@link RollRules} and {@link FirstSegment} say when a job
+ * is due. A pass is the only job that removes readable records.
  *
  * <p>No job waits for one that cannot run. A kind of job that has failed pauses alone. Jobs leave
  * out a lost segment, unless they serve a request, which then learns of the loss. A full list does
@@ -81,6 +84,11 @@ public final class SegmentPlanner {
   private Plan nextRegular(SegmentFacts facts, PlannerState state) {
     if (facts.store().unmarkedEnd() > 0) {
       return new Plan(new Job.MarkUploads(facts.store().unmarkedEnd()), state);
+    }
+    FirstSegment first =
+        state.hasPassTurn() || state.isPaused(Job.Kind.SHORTENING) ? null : facts.first().get();
+    if (first != null && first.isWorthShortening(isTiered(facts), limits)) {
+      return new Plan(new Job.Shorten(first), state);
     }
     if (TopicCompaction.isOn(facts.topic().config())) {
       return withDueTime(nextCompacted(facts, facts.log().get(), state), facts);

@@ -202,6 +202,7 @@ final class ModelPartition {
             segment -> lost.contains(segment.getName())),
         new SegmentFacts.Broker(
             nowMs, ageMs -> nowMs, TimeUnit.MILLISECONDS.toNanos(nowMs), roomBytes, journalLoad),
+        this::firstSegment,
         () ->
             new SegmentFacts.Log(
                 unrolledOffset(),
@@ -216,6 +217,16 @@ final class ModelPartition {
                 isOpenSegmentDue,
                 () -> 0,
                 this::readFirstUnrolled));
+  }
+
+  private FirstSegment firstSegment() {
+    if (!FirstSegment.isCut(list) || lost.contains(list.segments().getFirst().getName())) {
+      return null;
+    }
+    Segment first = list.segments().getFirst();
+    long trimmedBytes = (logStart - first.getFirstOffset()) * BATCH_BYTES;
+    long keptBytes = (list.endOffset() - logStart) * BATCH_BYTES;
+    return new FirstSegment(first, trimmedBytes, keptBytes, roomBytes < 0);
   }
 
   private LoggedBatch readFirstUnrolled() {
@@ -286,6 +297,11 @@ final class ModelPartition {
       commit(SegmentChange.newBuilder());
     } else if (job instanceof Job.MarkUploads mark) {
       commit(SegmentChange.newBuilder().setUploadedBefore(mark.uploadedBefore()));
+    } else if (job instanceof Job.Shorten(FirstSegment first)) {
+      Segment whole = first.segment();
+      commit(
+          SegmentChange.newBuilder()
+              .setSegment(segment(logStart, whole.getEndOffset(), whole.hasKeys())));
     } else if (job instanceof Job.Roll roll) {
       roll(roll);
     } else if (job instanceof Job.IndexKeys index) {

@@ -137,6 +137,10 @@ class SegmentPlannerProgressTest {
 
   /** A pass removes records, so it must see only those that may go or supersede. */
   private static void checkIsAllowed(Job job, ModelPartition partition) {
+    if (job instanceof Job.Shorten(FirstSegment first)) {
+      assertThat(partition.state.hasPassTurn()).as("a pass has the turn").isFalse();
+      assertThat(first.segment().getUploaded()).isFalse();
+    }
     if (job instanceof Job.StartPass || job instanceof Job.ContinuePass) {
       assertThat(TopicCompaction.isOn(partition.config.build())).isTrue();
       assertThat(partition.state.hasPassTurn()).isTrue();

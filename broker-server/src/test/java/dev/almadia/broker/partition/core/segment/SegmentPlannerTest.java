@@ -50,6 +50,31 @@ class SegmentPlannerTest {
             "a file is given up before the next roll adds one",
             tiered().append(FULL).fail(true),
             "GiveUpFile Roll MarkUploads"),
+        arguments(
+            "a first segment is shortened once it has as much trimmed as kept",
+            plain().segments(1, FULL).trim(FULL / 2),
+            "Shorten"),
+        arguments("a smaller trimmed part stays", plain().segments(1, FULL).trim(FULL / 2 - 1), ""),
+        arguments(
+            "steady retention over several segments writes nothing",
+            plain().segments(2, FULL).trim(FULL - 1),
+            ""),
+        arguments(
+            "on a low disk, a quarter of the segment's rest is worth shortening",
+            with(plain().segments(3, FULL).trim(FULL / 5), p -> p.roomBytes = -1),
+            "Shorten"),
+        arguments(
+            "not even a low disk is worth writing more",
+            with(plain().segments(3, FULL).trim(1), p -> p.roomBytes = -1),
+            ""),
+        arguments(
+            "an uploaded segment is not shortened",
+            with(plain().segments(1, FULL).uploadAndMark().trim(FULL - 1), p -> p.roomBytes = -1),
+            ""),
+        arguments(
+            "a segment is shortened before a pass starts",
+            compacted().segments(1, FULL).trim(FULL / 2),
+            "Shorten " + PASS),
         arguments("a failure without a file needs no change", plain().fail(false), ""),
         arguments(
             "rolls and key indexes alternate",
