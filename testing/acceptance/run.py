@@ -10,6 +10,7 @@
   testing/acceptance/run.py upgrade [--release 0.2.0]       brokers of each release become today's under load
   testing/acceptance/run.py secure-upgrade [--release 0.2.0]  a released cluster is secured and upgraded under load, then its CA is replaced
   testing/acceptance/run.py feature-upgrade                 0.3.0 with all its features in use is upgraded, rolled back, and upgraded again
+  testing/acceptance/run.py refused-upgrade                 a refused broker goes back to 0.6.0; the next upgrade adds missing replicas
   testing/acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
   testing/acceptance/run.py manual [--only a,b] [--write]   the transcripts of the tutorial and the guides, with their output
   testing/acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
@@ -97,6 +98,7 @@ from packages import packages
 from payload_files import payload_files
 from queue_groups import queues
 from quotas import quotas
+from refused_upgrade import refused_upgrade
 from releases import RELEASES
 from restart_recipe import restart_recipe
 from retention import retention
@@ -223,7 +225,7 @@ def failover(cluster, args):
 
 
 SCENARIOS = {"kubernetes": kubernetes, "catch-up": catch_up, "partitions": partitions,
-             "secure-upgrade": secure_upgrade, "feature-upgrade": feature_upgrade,
+             "secure-upgrade": secure_upgrade, "feature-upgrade": feature_upgrade, "refused-upgrade": refused_upgrade,
              "runbook": runbook, "kubernetes-runbook": kubernetes_runbook, "kubernetes-sync": kubernetes_sync,
              "failover": failover, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
              "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,

@@ -149,7 +149,7 @@ final class ApplyPlanner {
         .settings()
         .forEach(key -> TopicConfigs.copy(key, wanted.getConfig(), after.getConfigBuilder()));
     if (wanted.getReplicationFactor() != 0) {
-      after.setReplicationFactor(wanted.getReplicationFactor());
+      after.setReplicationFactor(wanted.getReplicationFactor()).clearReplicationGoal();
     }
     TopicChange change =
         validated(

@@ -87,8 +87,10 @@ record TopicChange(
     return request.build();
   }
 
+  /** A declared factor also ends a goal, or the cluster would later depart from the file. */
   boolean changesReplication() {
-    return before.getReplicationFactor() != after.getReplicationFactor();
+    return before.getReplicationFactor() != after.getReplicationFactor()
+        || before.getReplicationGoal() != after.getReplicationGoal();
   }
 
   ChangeReplicationFactorRequest.Builder replication() {
@@ -113,10 +115,7 @@ record TopicChange(
       all.add(difference(TopicDocument.PARTITIONS, topic -> String.valueOf(topic.getPartitions())));
     }
     if (changesReplication()) {
-      all.add(
-          difference(
-              TopicDocument.REPLICATION_FACTOR,
-              topic -> String.valueOf(topic.getReplicationFactor())));
+      all.add(difference(TopicDocument.REPLICATION_FACTOR, TopicDocument::replicationOf));
     }
     for (String key : changedSettings()) {
       all.add(difference(key, topic -> TopicConfigs.value(topic.getConfig(), key)));

@@ -34,6 +34,12 @@ public final class TopicDocument {
     return document;
   }
 
+  /** The replication factor for people, with the goal that the topic waits for. */
+  public static String replicationOf(Topic topic) {
+    int goal = topic.getReplicationGoal();
+    return topic.getReplicationFactor() + (goal == 0 ? "" : " (goal: " + goal + ")");
+  }
+
   private static JsonObject of(Topic topic) {
     JsonObject config = new JsonObject();
     for (String key : TopicConfigs.exported(topic).keySet()) {

@@ -304,12 +304,7 @@ public final class TopicsCommand {
               .row("partitions", found.getPartitions(), sourceOf(TopicDocument.PARTITIONS, found))
               .row(
                   "replication factor",
-                  found.getReplicationGoal() == 0
-                      ? found.getReplicationFactor()
-                      : found.getReplicationFactor()
-                          + " (goal: "
-                          + found.getReplicationGoal()
-                          + ")",
+                  TopicDocument.replicationOf(found),
                   sourceOf(TopicDocument.REPLICATION_FACTOR, found));
       if (global.format() == GlobalOptions.Format.table) {
         describeSize(admin.listPartitions(topic), table);

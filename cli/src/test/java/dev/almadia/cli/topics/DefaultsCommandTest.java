@@ -108,6 +108,19 @@ class DefaultsCommandTest {
   }
 
   @Test
+  void aDefaultAboveTheBrokersIsAGoalUntilAFileChoosesTheFactor() {
+    out("topics defaults --replication-factor 5");
+    create("waiting");
+    assertThat(out("topics describe waiting")).contains("3 (goal: 5)");
+    assertThat(out("topics export waiting")).doesNotContain("replication-factor");
+
+    assertThat(apply("waiting: {replication-factor: 3}").out()).contains("'3 (goal: 5)' -> 3");
+
+    CLUSTER.awaitHealthy();
+    assertThat(out("topics describe waiting")).containsPattern("replication factor +3 +topic");
+  }
+
+  @Test
   void applyTakesTheDefaultsOnceAndThenLeavesThem() {
     assertThat(apply("filed: {}").out()).contains("partitions 2, replication-factor 2");
     CLUSTER.awaitHealthy();

@@ -93,6 +93,18 @@ class ReplicationRaisesTest {
   }
 
   @Test
+  void aDrainedBrokerGetsFollowersIfItIsAloneInItsZone() {
+    cluster = formed(4, LEVEL);
+    List.of(1, 2, 3, 4).forEach(id -> cluster.register(id, false));
+    drain(2);
+
+    create("t", 0);
+
+    assertThat(topic("t").partitions())
+        .allSatisfy(one -> assertThat(one.replicas()).hasSize(3).contains(2, 3));
+  }
+
+  @Test
   void aDrainedBrokerCountsForTheMajorityOnlyIfItIsUp() {
     cluster = formed(3, LEVEL);
     drain(2);

@@ -8,19 +8,22 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
+import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.internal.v1.Assignment;
 import dev.almadia.v1.ErrorReason;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
 
 /**
- * Chooses the brokers of new partitions. If there are too few active brokers, drained ones take
- * followers. A rolling restart drains one broker after the other, so a partition that lacked this
- * replica would lose its majority at the next step.
+ * Chooses the brokers of new partitions. If the active brokers are too few or lack a zone, drained
+ * ones take followers. A rolling restart drains one broker after the other, so a partition that
+ * lacked this replica would lose its majority at the next step.
  */
 final class NewReplicas {
   private NewReplicas() {}
@@ -47,12 +50,8 @@ final class NewReplicas {
       return Decision.refuse(
           notEnoughBrokers(Math.max(1, factor), active.isEmpty() ? 0 : factorMax(image)));
     }
-    int onActive = Math.min(factor, active.size());
-    List<Integer> drained =
-        drained(image).stream()
-            .sorted(Comparator.comparing(id -> !isReachable.test(id)))
-            .limit(factor - onActive)
-            .toList();
+    List<Integer> drained = neededDrained(image, active, factor, isReachable);
+    int onActive = factor - drained.size();
     NavigableSet<Integer> down = new TreeSet<>(active);
     down.addAll(drained);
     NavigableSet<Integer> reachable = new TreeSet<>(down);
@@ -66,6 +65,28 @@ final class NewReplicas {
         ReplicaPlacement.place(image, partitions, onActive, leaders).stream()
             .map(placed -> placed.toBuilder().addAllBrokerIds(drained).build())
             .toList());
+  }
+
+  /**
+   * The drained brokers that get followers: for zones that have no active broker, and to fill up.
+   */
+  private static List<Integer> neededDrained(
+      MetadataImage image, Set<Integer> active, int factor, IntPredicate isReachable) {
+    Set<String> zones = new TreeSet<>(Zones.of(image, active).keySet());
+    List<Integer> needed = new ArrayList<>();
+    for (int id : drained(image)) {
+      if (zones.size() < factor
+          && isReachable.test(id)
+          && zones.addAll(Zones.of(image, List.of(id)).keySet())) {
+        needed.add(id);
+      }
+    }
+    Stream<Integer> others =
+        drained(image).stream()
+            .filter(id -> !needed.contains(id))
+            .sorted(Comparator.comparing(id -> !isReachable.test(id)))
+            .limit(Math.max(0, factor - active.size() - needed.size()));
+    return Stream.concat(needed.stream(), others).toList();
   }
 
   static BrokerError notEnoughBrokers(int requested, int brokers) {
