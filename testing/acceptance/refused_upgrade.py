@@ -60,6 +60,7 @@ def refused_upgrade(cluster: Cluster, _: argparse.Namespace) -> str:
 
     cluster.terminate(1)
     demand_refused(cluster, 1, cluster.flags, "log.retention.ms")
+    demand_refused(cluster, 1, ["--kafka-listen", "0.0.0.0:9092", "--set", "kafka-advertise=broker-1:9092"], "set insecure to true")
     restart(cluster, 1, released)
     demand_all_records(cluster, 1)
 

@@ -3,9 +3,8 @@
 # Settings of one broker: almadia server --config conf/almadia.yaml
 #
 # An environment variable (ALMADIA_BROKER_ID for broker-id) overrides this file, and an option (--set KEY=VALUE) overrides
-# both. A key that looks like a typo is refused. Other unknown keys are ignored with a warning, because they may belong to a
-# newer version. Commented-out lines show the defaults. A key without a value has its default. Values are read as text, so
-# off, no and 0123 need no quotes.
+# both. An unknown key or variable stops the start; "almadia server --check" lists them. Commented-out lines show the
+# defaults. A key without a value has its default. Values are read as text, so off, no and 0123 need no quotes.
 
 # --- Identity: these have no default --------------------------------------------------------------------------------------
 
@@ -236,7 +235,7 @@ initial-brokers: 1=127.0.0.1:9401
 # Maximum number of connections from one IP address on the public or Kafka port. 0: no limit, for clients behind a NAT or proxy.
 # max-connections-per-address: 0
 
-# Replication factor of topics that specify none; 0 means 3, or all brokers if there are fewer.
+# Replication factor of topics that specify none, which they get as soon as there are enough brokers; 0 means 3.
 # default-replication-factor: 0
 
 # Total bytes per second that this broker reads from disk for lagging replicas; 0 means no limit. Entries served from memory

@@ -196,8 +196,7 @@ public enum Setting {
   DEFAULT_REPLICATION_FACTOR(
       "default-replication-factor",
       "0",
-      "replication factor of topics created without one; 0: 3, or all brokers if"
-          + " there are fewer"),
+      "replication factor of topics created without one, as soon as there are enough brokers; 0: 3"),
   REBUILD_AFTER_MS(
       "rebuild-after-ms",
       "0",
@@ -264,7 +263,7 @@ public enum Setting {
 
   /**
    * A key within this edit distance of a setting counts as a typo. A new setting must differ by
-   * more from all others; otherwise older versions refuse to start with it.
+   * more from all others; otherwise versions up to 0.6.0 refuse to start with it.
    */
   static final int TYPO_CHARS = 2;
 
@@ -295,37 +294,6 @@ public enum Setting {
 
   public String variable() {
     return "ALMADIA_" + key.replace('-', '_').toUpperCase(Locale.ROOT);
-  }
-
-  /** Whether the first release lacked this setting. */
-  boolean isAddedLater() {
-    return switch (this) {
-      case GRPC_REFLECTION, HTTP_API, HTTP_ORIGINS, HTTP_HOSTS, TRANSACTION_TIMEOUT_MAX_MS -> true;
-      case SCHEMA_REGISTRY, STATE_MEMORY_BYTES, VOLUME_MARKER -> true;
-      case GROUP_MEMORY_BYTES, PRODUCER_MEMORY_BYTES, TRANSACTION_MEMORY_BYTES -> true;
-      case JOB_MEMORY_BYTES, METADATA_MEMORY_BYTES, CALL_MEMORY_BYTES -> true;
-      case REQUEST_MEMORY_BYTES, RESPONSE_MEMORY_BYTES, PEER_MEMORY_BYTES, CACHE_MEMORY_BYTES ->
-          true;
-
-      case CERTS, INSECURE, ADMINS, BROKER_NAMES, METRICS_OPEN -> true;
-      case JWT_ISSUER, JWT_AUDIENCE, JWT_KEYS, JWT_CONSOLE_CLIENT -> true;
-      case JWT_SCOPE, JWT_GROUPS_CLAIM, JWT_CA -> true;
-      case GROUP_EXPIRY_MS, DISK_STALL_LIMIT_MS, SCHEMA_MEMORY_BYTES -> true;
-      case MAX_CLIENT_CONNECTIONS, MAX_CONNECTIONS_PER_ADDRESS, REBUILD_AFTER_MS -> true;
-      case KAFKA_LISTEN, KAFKA_ADVERTISE, KAFKA_ROUTE, KAFKA_AUTO_CREATE_PARTITIONS -> true;
-      case KAFKA_FIRST_NODE_ID,
-          KAFKA_PLAINTEXT_LISTENERS,
-          KAFKA_SESSION_TIMEOUT_MIN_MS,
-          KAFKA_TRANSACTION_TIMEOUT_MAX_MS,
-          AUTO_CREATE_PARTITIONS,
-          SEGMENT_RATE ->
-          true;
-      case SCRUB_INTERVAL_MS, SCRUB_RATE, KAFKA_SENDFILE, MIRROR_SOURCES -> true;
-      case OBJECT_STORE, OBJECT_ENDPOINT, OBJECT_REGION, OBJECT_CREDENTIALS -> true;
-      case OBJECT_ADDRESSING, OBJECT_ENCRYPTION, OBJECT_TLS_CA -> true;
-      case OBJECT_CACHE_BYTES, OBJECT_KEEP_MS, OBJECT_KEEP_DELETED_MS -> true;
-      default -> false;
-    };
   }
 
   public static Optional<Setting> of(String key) {
