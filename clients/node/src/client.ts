@@ -119,13 +119,16 @@ export class Client {
     return Transaction.run(this.connection, work, options);
   }
 
-  /** The newest record of a key in a compacted topic; null if it has no value. */
-  async getLatest(topic: string, key: Data): Promise<ReadRecord | null> {
+  /**
+   * The newest record of a key in a compacted topic; null if it has no value. With `hashedOnly`, only the partition of the key's hash is asked. That is
+   * cheaper, but misses a key that was placed otherwise.
+   */
+  async getLatest(topic: string, key: Data, { hashedOnly = false }: { hashedOnly?: boolean } = {}): Promise<ReadRecord | null> {
     if (key === undefined) throw new TypeError('the key is undefined');
-    const request = pb.GetLatestRequest.create({ topic, key: encode(key, 'key') });
+    const request = pb.GetLatestRequest.create({ topic, key: encode(key, 'key'), hashedOnly });
     const found = await this.connection.call(pb.ConsumerServiceService.getLatest, request);
     const lost = Number(found.lostRecords);
-    if (lost) this.connection.log.warn(`${topic}/${found.partition} has lost records to damage (${lost}), so this answer may be outdated`);
+    if (lost) this.connection.log.warn(`${topic} has lost records to damage (${lost}), so this answer may be outdated`);
     return found.record ? recordOf(topic, found.partition, Number(found.offset), found.record, found.appendTimeMs) : null;
   }
 

@@ -155,12 +155,15 @@ class ClientCore:
             if error.outcome == "NOT_APPLIED":
                 raise
 
-    def _get_latest(self, topic: str, key: Data) -> Steps[Record | None]:
-        """The newest record of a key in a compacted topic; None if it has no value."""
-        request = GetLatestRequest(topic=topic, key=encode(key, "key"))
+    def _get_latest(self, topic: str, key: Data, *, hashed_only: bool = False) -> Steps[Record | None]:
+        """The newest record of a key in a compacted topic; None if it has no value.
+
+        With hashed_only, only the partition of the key's hash is asked. That is cheaper, but misses a key that was placed otherwise.
+        """
+        request = GetLatestRequest(topic=topic, key=encode(key, "key"), hashed_only=hashed_only)
         found = yield from self._call("ConsumerService/GetLatest", request, GetLatestResponse)
         if found.lost_records:
-            LOG.warning("%s/%d has lost records to damage (%d), so this answer may be outdated", topic, found.partition, found.lost_records)
+            LOG.warning("%s has lost records to damage (%d), so this answer may be outdated", topic, found.lost_records)
         return Record(topic, found.partition, found.offset, found.record, found.append_time_ms) if found.HasField("record") else None
 
     def _encode(self, topic: str, documents: Iterable[str] | Iterable[DecodedData], *, is_key: bool = False, subject: str = "",

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The latest value of a key. Brokers compare bytes in one partition, so this tries each encoding of the key, and then the other partitions.
+// The latest value of a key. Brokers compare bytes, so this tries each encoding of the key.
 
 import { ApiError, call } from '../lib/api.js';
 import { toBase64 } from '../lib/bytes.js';
@@ -17,9 +17,8 @@ import { openRecord } from './record-list.js';
 import { drawPreview, notDecoded, previewOf } from './rows.js';
 import { decodeOne, readable } from './schema-decoder.js';
 
-/** Each version, and each encoding in each partition, costs a call. */
+/** Each version, and each encoding, costs a call. */
 const VERSIONS_MAX = 10;
-const LOOKUPS_MAX = 256;
 
 /**
  * A number in each size that holds it, the highest byte first.
@@ -67,25 +66,26 @@ async function encodings(topic, text, format, signal) {
  */
 async function findLatest(topic, text, signal) {
   const { keys, doubt } = await encodings(topic, text, param('keys'), signal);
-  /** @param {(number | undefined)[]} partitions undefined is the one of the key's hash */
-  const newestIn = async (partitions) => {
-    const requests = partitions.flatMap((partition) => keys.map((key) => ({ topic: topic.topic, key, partition })));
-    const all = await Promise.all(requests.map((request) => call('ConsumerService/GetLatest', request, signal)));
-    return all.filter(({ record }) => record).sort((x, y) => num(y.appendTimeMs) - num(x.appendTimeMs) || num(y.offset) - num(x.offset))[0];
-  };
-  const asksAll = keys.length * num(topic.partitions) <= LOOKUPS_MAX;
-  const hashed = await newestIn([undefined]);
-  const latest = hashed ?? (await newestIn(asksAll ? [...Array(topic.partitions).keys()] : []));
-  const elsewhere = hashed ? '' : 'It is not in the partition of the key’s hash, where the key has no value.';
-  if (latest?.record) return { ...latest, doubt: elsewhere, json: (await decodeOne(topic, latest.record, signal)).value };
-  return { doubt: doubt || (asksAll ? '' : 'Only the partition of its hash was asked.') };
+  const all = await Promise.all(keys.map((key) => call('ConsumerService/GetLatest', { topic: topic.topic, key }, signal)));
+  const [latest] = all
+    .filter(({ record, deleted }) => record || deleted)
+    .toSorted((x, y) => num(y.appendTimeMs) - num(x.appendTimeMs) || num(y.offset) - num(x.offset));
+  const loss = all.some(({ lostRecords }) => num(lostRecords) > 0) ? 'The topic has lost records to damage, so this may be outdated.' : '';
+  if (latest?.record) return { ...latest, doubt: loss, json: (await decodeOne(topic, latest.record, signal)).value };
+  return { ...latest, doubt: loss || (latest ? '' : doubt) };
 }
 
 /** @param {{topic: Api.Topic, text: string}} props */
 function LatestValue({ topic, text }) {
   const query = useQuery((signal) => findLatest(topic, text, signal), [topic.topic, text, param('keys')], SLOW_POLL_MS);
-  return whenLoaded(query, ({ partition, offset, record, json, doubt }) => {
+  return whenLoaded(query, ({ partition, offset, record, deleted, json, doubt }) => {
     const id = `${num(partition)}/${num(offset)}`;
+    if (deleted) {
+      return inRow(
+        muted(`This key has no value, because it was deleted. ${doubt}`),
+        actionButton(`Tombstone ${id}`, () => openRecord(id), 'small'),
+      );
+    }
     return record
       ? inRow(
           code(notDecoded(json?.error), drawPreview(previewOf(readable(record.value, json)))),

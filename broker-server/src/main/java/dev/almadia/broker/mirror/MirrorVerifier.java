@@ -218,8 +218,8 @@ final class MirrorVerifier {
 
     @Override
     public boolean isSuperseded(ByteString key, long offset) {
-      StoredBatches.Stored latest = partition.latest(key);
-      return latest == null || latest.firstOffset() > offset;
+      Partition.Latest latest = partition.latest(key);
+      return latest == null || latest.isTombstone() || latest.batch().firstOffset() > offset;
     }
   }
 }

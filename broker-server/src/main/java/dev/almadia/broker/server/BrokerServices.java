@@ -163,6 +163,7 @@ public final class BrokerServices implements AutoCloseable {
     internal.add(losses.forBrokers());
     internal.add(access.forBrokers().bindService());
     internal.addAll(data.forBrokers());
+    internal.add(compaction.search().forBrokers());
     internal.add(groups.forBrokers().bindService());
     internal.add(PeerIdentity.around(ControlServices.forBrokers(parts, segments)));
     for (BindableService service : running.links().services()) {

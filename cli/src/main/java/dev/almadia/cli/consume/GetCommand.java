@@ -67,8 +67,14 @@ public final class GetCommand extends ClientCommand {
   @Option(
       names = {"-p", "--partition"},
       paramLabel = "N",
-      description = "Look in this partition (default: the one that the key's hash selects)")
+      description = "Look only in this partition (default: in all)")
   private @Nullable Integer partition;
+
+  @Option(
+      names = "--hashed-only",
+      description =
+          "Look only in the partition of the key's murmur2 hash; this misses keys that were placed otherwise")
+  private boolean isHashedOnly;
 
   @Mixin private RecordPrinter printer;
 
@@ -85,8 +91,11 @@ public final class GetCommand extends ClientCommand {
       throw CliException.usage("--key-message needs --encode-key");
     }
     GetLatestRequest.Builder request =
-        GetLatestRequest.newBuilder().setTopic(topic).setKey(keyBytes());
+        GetLatestRequest.newBuilder().setTopic(topic).setKey(keyBytes()).setHashedOnly(isHashedOnly);
     if (partition != null) {
+      if (isHashedOnly) {
+        throw CliException.usage("--partition and --hashed-only exclude each other");
+      }
       request.setPartition(partition);
     }
     try (AlmadiaClient client = global.connect()) {
@@ -114,7 +123,7 @@ public final class GetCommand extends ClientCommand {
     console
         .err()
         .println(
-            "almadia: the partition has lost "
+            "almadia: the topic has lost "
                 + Units.records(records)
                 + " to damage, so this answer may be outdated");
   }

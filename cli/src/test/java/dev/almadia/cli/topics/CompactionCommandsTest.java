@@ -212,11 +212,42 @@ class CompactionCommandsTest {
     assertThat(run("topics alter grown --partitions 2 --yes").succeeds().err())
         .contains("keeps its old value in its former partition");
 
-    await()
-        .untilAsserted(
-            () -> assertThat(run("get grown d").exitCode()).isEqualTo(ExitCode.NOT_FOUND));
-    assertThat(out("get grown d -p 0 -f %v")).isEqualTo("1");
+    assertThat(out("get grown d -f %p:%v")).isEqualTo("0:1");
+    run("get grown d --hashed-only").refuses(ExitCode.NOT_FOUND, "has no value");
     run("get grown d -p 2").refuses(ExitCode.NOT_FOUND, "PARTITION_NOT_FOUND");
+
+    CLUSTER.run("produce grown --from-json -p 1", "{\"key\":\"d\",\"value\":null}").succeeds();
+
+    run("get grown d").refuses(ExitCode.NOT_FOUND, "has no value");
+    assertThat(out("get grown d -p 0 -f %v")).isEqualTo("1");
+  }
+
+  @Test
+  void aLookUpFindsTheNewestRecordInWhicheverPartition() {
+    out("topics create spread --partitions 6" + AT_ONCE);
+    for (int partition : List.of(4, 0, 5, 2)) {
+      CLUSTER.run("produce spread --key k -p " + partition, "in " + partition).succeeds();
+
+      assertThat(out("get spread k -f %v")).isEqualTo("in " + partition);
+    }
+    out("partitions compact spread");
+
+    assertThat(out("get spread k -f %v")).isEqualTo("in 2");
+    run("get spread other").refuses(ExitCode.NOT_FOUND, "has no value");
+  }
+
+  @Test
+  void aPartitionThatDoesNotAnswerProvesNothing() {
+    out("topics create partial --partitions 3 --replication-factor 1" + AT_ONCE);
+    CLUSTER.kill(3);
+    try {
+      Cli.Run unanswered = run("get partial k --timeout 2s");
+
+      assertThat(unanswered.exitCode()).isNotIn(ExitCode.OK, ExitCode.NOT_FOUND);
+    } finally {
+      CLUSTER.restart(3);
+    }
+    run("get partial k").refuses(ExitCode.NOT_FOUND, "has no value");
   }
 
   @Test

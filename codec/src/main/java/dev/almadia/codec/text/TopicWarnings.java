@@ -101,8 +101,8 @@ public record TopicWarnings(Topic topic, List<String> paths) {
     if (isCompacted() && paths.contains("partitions")) {
       warnings.add(
           "compaction works per partition, so a moved key keeps its old value in its former"
-              + " partition; 'almadia get' finds it only with --partition, and a tombstone does"
-              + " not remove it");
+              + " partition; 'almadia get' returns the newest, and tombstones no longer expire"
+              + " unless you set compaction.deletes");
     }
     if (hasRecordIds() && paths.contains("partitions")) {
       warnings.add(

@@ -95,7 +95,7 @@ final class KeyLookup {
     local.cache.invalidate(this);
   }
 
-  StoredBatches.@Nullable Stored latest(SegmentList list, KeyDigest key) {
+  Partition.@Nullable Latest latest(SegmentList list, KeyDigest key) {
     long place = placeInLog(list, key);
     for (int number = list.segments().size() - 1;
         number >= 0 && place == KeyTable.ABSENT;
@@ -109,7 +109,7 @@ final class KeyLookup {
     }
     long offset = KeyTable.offsetOf(place);
     GroupView view = view();
-    if (place == KeyTable.ABSENT || KeyTable.isTombstone(place) || offset < view.logStartOffset()) {
+    if (place == KeyTable.ABSENT || offset < view.logStartOffset()) {
       return null;
     }
     Scan scan =
@@ -122,11 +122,9 @@ final class KeyLookup {
           StoreException.Reason.NOT_FOUND, "offset " + offset + " is not in the view yet");
     }
     try {
-      return StoredBatches.slice(
-          StoredBatches.read(ByteSlices.of(scan.batches().get(0))).plain(),
-          offset,
-          1,
-          Long.MAX_VALUE);
+      StoredBatches.Stored batch = StoredBatches.read(ByteSlices.of(scan.batches().get(0))).plain();
+      return new Partition.Latest(
+          StoredBatches.slice(batch, offset, 1, Long.MAX_VALUE), KeyTable.isTombstone(place));
     } catch (CodecException e) {
       throw Conversions.unreadable(offset, e);
     }

@@ -291,11 +291,11 @@ public final class Partition {
     return segments.withList(list -> reader.offsetOfTime(view, list, timestampMs));
   }
 
-  /**
-   * The newest record of a key as a plain batch; null if there is none or it is a tombstone.
-   * Blocks.
-   */
-  public StoredBatches.@Nullable Stored latest(ByteString key) {
+  /** The newest record of a key, as a plain batch of one record. */
+  public record Latest(StoredBatches.Stored batch, boolean isTombstone) {}
+
+  /** The newest record or tombstone of a key; null if there is none. Blocks. */
+  public @Nullable Latest latest(ByteString key) {
     KeyDigest digest = KeyDigest.of(key.asReadOnlyByteBuffer());
     return segments.withList(list -> Optional.ofNullable(keys.latest(list, digest))).orElse(null);
   }

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
-import dev.almadia.broker.partition.core.record.Murmur2;
-import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.segment.KeyFindings;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
@@ -20,22 +19,21 @@ import dev.almadia.broker.routing.UnaryLeaderCall;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.core.Hop;
-import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.FindKeyResponse;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.CompactPartitionRequest;
 import dev.almadia.v1.CompactPartitionResponse;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.GetLatestRequest;
 import dev.almadia.v1.GetLatestResponse;
-import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.TopicServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
-/** Serves GetLatest and CompactPartition on the partition's leader. Any thread; nothing blocks. */
+/** Serves GetLatest and CompactPartition on partitions' leaders. Any thread; nothing blocks. */
 public final class CompactionCalls {
   /** The time limit of a forwarded CompactPartition. A large partition takes long to compact. */
   private static final long COMPACT_MS = TimeUnit.HOURS.toMillis(6);
@@ -45,6 +43,7 @@ public final class CompactionCalls {
   private final LocalPartitions partitions;
   private final SegmentJobs jobs;
   private final TopicLookup topics;
+  private final KeySearch search;
 
   public CompactionCalls(Leaders leaders, SegmentJobs jobs) {
     this.leaders = leaders;
@@ -52,56 +51,49 @@ public final class CompactionCalls {
     this.partitions = jobs.work.partitions;
     this.jobs = jobs;
     this.topics = new TopicLookup(broker);
+    this.search = new KeySearch(leaders, partitions);
   }
 
   public SegmentJobs jobs() {
     return jobs;
   }
 
-  public CompletableFuture<GetLatestResponse> latest(GetLatestRequest request, CallContext call) {
-    return topics
-        .find(request.getTopic(), request.getPartition(), call)
-        .thenCompose(topic -> {
-          byte[] key = request.getKey().toByteArray();
-          int number =
-              request.hasPartition()
-                  ? request.getPartition()
-                  : Murmur2.partition(key, 0, key.length, topic.partitions().size());
-          var forwarded = request.toBuilder().setPartition(number).build();
-          return atLeader(
-              topic,
-              number,
-              call,
-              leaders.unary(
-                  ConsumerServiceGrpc.getGetLatestMethod(), forwarded, Forwarder.Effect.READ),
-              (partition, view) ->
-                  partition.read(
-                      broker.readPool().of(call.caller()),
-                      () -> responseOf(topic, number, partition, request.getKey())));
-        });
+  public KeySearch search() {
+    return search;
   }
 
-  private GetLatestResponse responseOf(
-      TopicImage topic, int number, Partition partition, ByteString key) {
-    StoredBatches.Stored found = partition.latest(key);
-    GetLatestResponse.Builder response =
-        GetLatestResponse.newBuilder()
-            .setPartition(number)
-            .setLostRecords(partition.lostFrom(found == null ? 0 : found.firstOffset()));
-    if (found == null) {
-      return response.build();
+  public CompletableFuture<GetLatestResponse> latest(GetLatestRequest request, CallContext call) {
+    if (request.hasPartition() || request.getHashedOnly()) {
+      return topics
+          .find(request.getTopic(), request.getPartition(), call)
+          .thenCompose(topic -> latestInOne(topic, request, call));
     }
-    broker.measurements().traffic().read(topic, 1, found.records().length());
-    try {
-      return response
-          .setRecord(RecordSet.parseFrom(ByteSlices.share(found.records())).getRecords(0))
-          .setOffset(found.firstOffset())
-          .setAppendTimeMs(found.appendTimeMs())
-          .setTransactionIdBytes(ByteSlices.share(found.transaction().id()))
-          .build();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a stored record cannot be parsed", e);
-    }
+    // Without the barrier, a search could miss a partition that was just added.
+    return broker
+        .metadataBarrier(call.deadline())
+        .thenCompose(_ -> topics.find(request.getTopic(), call))
+        .thenCompose(topic ->
+            Features.isUsed(Feature.KEY_SEARCH, broker.image())
+                ? search.inAll(topic, request.getKey(), call)
+                : latestInOne(topic, request, call));
+  }
+
+  private CompletableFuture<GetLatestResponse> latestInOne(
+      TopicImage topic, GetLatestRequest request, CallContext call) {
+    int number =
+        request.hasPartition()
+            ? request.getPartition()
+            : KeyFindings.of(topic, request.getKey().toByteArray()).hashedPartition();
+    var forwarded = request.toBuilder().setPartition(number).build();
+    return atLeader(
+        topic,
+        number,
+        call,
+        leaders.unary(ConsumerServiceGrpc.getGetLatestMethod(), forwarded, Forwarder.Effect.READ),
+        (partition, _) ->
+            search
+                .read(topic, number, partition, request.getKey(), call)
+                .thenApply(FindKeyResponse::getLatest));
   }
 
   public CompletableFuture<CompactPartitionResponse> compact(

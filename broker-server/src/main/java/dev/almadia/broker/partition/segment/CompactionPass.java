@@ -140,7 +140,7 @@ final class CompactionPass {
   /** Selects what stays of adjacent segments, and makes one segment of it. */
   private CompletableFuture<Ok> rewrite(List<Superseded> inputs) {
     Superseded.Selection selection =
-        new Superseded.Selection(inputs, this::rowsOf, plan.expiredBefore());
+        new Superseded.Selection(inputs, this::rowsOf, plan.tombstonesBefore());
     return work.unhurried(partition.raftGroupId(), selection::step)
         .thenCompose(
             ok -> rewrite(Lists.transform(inputs, Superseded::segment), selection.survivors()));

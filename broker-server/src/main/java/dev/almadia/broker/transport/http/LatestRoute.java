@@ -24,6 +24,9 @@ final class LatestRoute {
               DocumentEncoding.PARAMETERS.stream())
           .toList();
 
+  /** The value of the parameter partition that stands for the one of the key's hash. */
+  private static final String HASHED = "hashed";
+
   private LatestRoute() {}
 
   static void serve(Exchange exchange, Rpcs rpcs, String topic) {
@@ -39,7 +42,11 @@ final class LatestRoute {
           "encode", request.text("encode").orElse(""), "must be key here, as in ?encode=key");
     }
     GetLatestRequest.Builder wanted = GetLatestRequest.newBuilder().setTopic(topic);
-    request.text("partition").map(RecordRoutes::partition).ifPresent(wanted::setPartition);
+    if (request.text("partition").filter(HASHED::equals).isPresent()) {
+      wanted.setHashedOnly(true);
+    } else {
+      request.text("partition").map(RecordRoutes::partition).ifPresent(wanted::setPartition);
+    }
     RecordDecoding decoding = new RecordDecoding(exchange, rpcs, topic);
     Record.Builder record = Record.newBuilder().setKey(key);
     DocumentEncoding keys = new DocumentEncoding(exchange, rpcs, topic, DocumentEncoding.KEY);
@@ -58,27 +65,26 @@ final class LatestRoute {
         response ->
             respond(
                 exchange,
-                wanted.getTopic(),
+                wanted,
                 JsonMessages.parse(GetLatestResponse.parser(), response),
                 decoding),
         exchange::fail);
   }
 
   private static void respond(
-      Exchange exchange, String topic, GetLatestResponse found, RecordDecoding decoding) {
+      Exchange exchange, GetLatestRequest wanted, GetLatestResponse found, RecordDecoding decoding) {
+    String topic = wanted.getTopic();
     if (found.getLostRecords() > 0) {
       exchange.headers().set("almadia-lost-records", found.getLostRecords());
     }
     if (!found.hasRecord()) {
+      boolean isInOne = wanted.hasPartition() || wanted.getHashedOnly();
+      String where = isInOne ? "partition " + found.getPartition() + " of " : "";
       exchange.fail(
           HttpFailure.of(
               BrokerError.of(
                   ErrorReason.ERROR_REASON_VALUE_NOT_FOUND,
-                  "The key has no value in partition "
-                      + found.getPartition()
-                      + " of topic '"
-                      + topic
-                      + "'",
+                  "The key has no value in " + where + "topic '" + topic + "'",
                   "topic",
                   topic,
                   "partition",

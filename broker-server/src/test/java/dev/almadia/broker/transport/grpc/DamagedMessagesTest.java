@@ -12,6 +12,7 @@ import dev.almadia.internal.v1.AskClusterRequest;
 import dev.almadia.internal.v1.AskClusterResponse;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.CoordinatorServiceGrpc;
+import dev.almadia.internal.v1.KeyServiceGrpc;
 import dev.almadia.internal.v1.OpeningServiceGrpc;
 import dev.almadia.internal.v1.PeerServiceGrpc;
 import dev.almadia.internal.v1.PlaceServiceGrpc;
@@ -303,6 +304,7 @@ class DamagedMessagesTest {
                 ConsumerServiceGrpc.getServiceDescriptor(),
                 CoordinatorServiceGrpc.getServiceDescriptor(),
                 GroupServiceGrpc.getServiceDescriptor(),
+                KeyServiceGrpc.getServiceDescriptor(),
                 OpeningServiceGrpc.getServiceDescriptor(),
                 PeerServiceGrpc.getServiceDescriptor(),
                 PlaceServiceGrpc.getServiceDescriptor(),

@@ -145,6 +145,11 @@ class HttpApiTest {
     assertThat(call(latest + "?key=", "").text()).contains("of the empty key");
     assertThat(call(latest + "?key=b", "").status()).isEqualTo(404);
     assertThat(call(latest + "?key=b", "").text()).contains("VALUE_NOT_FOUND");
+    assertThat(call(latest + "?key=&partition=hashed", "").text()).contains("of the empty key");
+    for (int partition = 0; partition < 3; partition++) {
+      call("POST /v1/topics/table/records?key=c&partition=" + partition, "in " + partition);
+      assertThat(call(latest + "?key=c", "").text()).contains("in " + partition);
+    }
     assertThat(call(latest, "").text()).contains("INVALID_ARGUMENT", "?key=");
     assertThat(call(latest + "?key=b&partition=3", "").text()).contains("PARTITION_NOT_FOUND");
     assertThat(call("POST /v1/topics/table/latest?key=b", "").status()).isEqualTo(405);

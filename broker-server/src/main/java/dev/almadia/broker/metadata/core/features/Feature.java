@@ -148,7 +148,11 @@ public enum Feature {
   /** A Kafka group remembers which partitions a topic had at its first commit there. */
   KAFKA_TOPIC_STARTS("kafka-topic-starts", 6),
   /** A group's offset records from where the group needs tombstones. */
-  MISSED_DELETES("missed-deletes", 6);
+  MISSED_DELETES("missed-deletes", 6),
+  /** A look-up of a key asks all partitions. Earlier versions do not report tombstones. */
+  KEY_SEARCH("key-search", 6),
+  /** Record ids have a default window, and a topic whose window is off refuses them. */
+  DEFAULT_DEDUP("default-dedup", 6);
 
   private final String apiName;
   private final int level;

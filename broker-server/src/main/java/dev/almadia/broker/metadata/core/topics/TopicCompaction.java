@@ -134,6 +134,16 @@ public final class TopicCompaction {
     return isUsed ? Features.check(Feature.SEGMENTS, image) : Decision.ok();
   }
 
+  /**
+   * Whether the topic's tombstones never expire. After partitions were added, a key's former
+   * partition still holds its old value, and only the tombstone says that this was deleted. A
+   * compaction.deletes that the user has set applies nevertheless.
+   */
+  public static boolean keepsTombstones(TopicImage topic) {
+    return topic.growthCount() > 0
+        && !TopicSources.isChosen(TopicSetting.COMPACTION_DELETES_MS, topic);
+  }
+
   static Decision<Ok> check(TopicConfig config) {
     if (config.getCompaction() == Compaction.UNRECOGNIZED) {
       return Decision.refuse(

@@ -40,6 +40,15 @@ public final class TopicSources {
     return SettingSources.newBuilder().addAllOwn(own).addAllCluster(cluster).build();
   }
 
+  /** Whether a user has chosen the setting's value, for the topic or as the cluster's default. */
+  static boolean isChosen(TopicSetting setting, TopicImage topic) {
+    SettingSources sources = topic.sources();
+    return sources == null
+        ? !setting.isBuiltIn(topic.config())
+        : sources.getOwnList().contains(setting.key())
+            || sources.getClusterList().contains(setting.key());
+  }
+
   /** A topic as GetTopic shows it, which is with sources even if it has recorded none. */
   public static Topic described(TopicImage image, MetadataImage metadata) {
     Topic topic = Topics.toProto(image);

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.segment;
 
 import com.google.common.primitives.Doubles;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionHold;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param minAgeMs younger records all stay
  * @param maxAgeMs superseded records go by then
  * @param deletesMs how long a tombstone outlives the values that it deleted
+ * @param keepsTombstones whether tombstones stay however old they are
  * @param intervalMs new records of this age count even if they are few: Kafka's segment.ms
  * @param dirtyRatio the share of new bytes that is worth a pass: Kafka's min.cleanable.dirty.ratio
  */
@@ -30,6 +32,7 @@ public record CompactionRules(
     long minAgeMs,
     long maxAgeMs,
     long deletesMs,
+    boolean keepsTombstones,
     long intervalMs,
     double dirtyRatio,
     SegmentLimits limits) {
@@ -64,6 +67,7 @@ public record CompactionRules(
         Math.min(config.getCompactionMinAgeMs(), config.getCompactionMaxAgeMs()),
         config.getCompactionMaxAgeMs(),
         config.getCompactionDeletesMs(),
+        TopicCompaction.keepsTombstones(topic),
         KafkaChecks.limit(topic, "kafka.segment.ms"),
         ratio != null && ratio >= 0 && ratio <= 1 ? ratio : DIRTY_RATIO_DEFAULT,
         limits);
@@ -146,7 +150,7 @@ public record CompactionRules(
     boolean isThorough = isAsked || (isWhole && now.nowMs() - sinceMs >= maxAgeMs);
     long expiredMs = now.agingMs().applyAsLong(deletesMs) - deletesMs;
     // An expired tombstone waits for the next pass, but no longer than the maximum age.
-    long overdueBefore = markedBefore(list, expiredMs - maxAgeMs);
+    long overdueBefore = keepsTombstones ? 0 : markedBefore(list, expiredMs - maxAgeMs);
     long cleanBytes = list.startBytes(clean) - list.startBytes(0);
     boolean isDue =
         isThorough
@@ -154,7 +158,7 @@ public record CompactionRules(
             || covered.stream()
                 .anyMatch(segment -> PassPlan.hasTombstoneBefore(segment, overdueBefore));
     long expiredBefore = markedBefore(list, expiredMs);
-    return isDue ? new PassPlan(covered, isThorough, expiredBefore, sinceMs, true) : null;
+    return isDue ? new PassPlan(covered, isThorough, expiredBefore, keepsTombstones, sinceMs, true) : null;
   }
 
   /**
@@ -185,7 +189,7 @@ public record CompactionRules(
         isWorthAPass(freshBytes, ageMs, restBytes - freshBytes, now) || ageMs >= maxAgeMs;
     long expiredBefore = Math.min(whole.expiredBefore(), lost.getFirstOffset());
     return isDue
-        ? new PassPlan(rest, whole.isThorough(), expiredBefore, whole.supersededSinceMs(), false)
+        ? new PassPlan(rest, whole.isThorough(), expiredBefore, keepsTombstones, whole.supersededSinceMs(), false)
         : null;
   }
 

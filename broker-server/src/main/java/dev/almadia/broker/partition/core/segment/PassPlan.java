@@ -14,7 +14,8 @@ import java.util.stream.IntStream;
  *
  * @param segments the oldest ones of the list
  * @param isThorough whether one superseded record is reason enough for a rewrite
- * @param expiredBefore tombstones before this offset are removed
+ * @param expiredBefore tombstones and transaction markers before this offset have expired
+ * @param keepsTombstones whether expired tombstones stay
  * @param supersededSinceMs no record that the pass leaves was superseded before this time
  * @param isMarked false if it leaves out a lost segment, which may hold deleted values
  */
@@ -22,6 +23,7 @@ public record PassPlan(
     List<Segment> segments,
     boolean isThorough,
     long expiredBefore,
+    boolean keepsTombstones,
     long supersededSinceMs,
     boolean isMarked) {
   private static final int MARKS_MAX = 32;
@@ -38,6 +40,11 @@ public record PassPlan(
   public static int windowSize(List<Segment> segments, SegmentLimits limits) {
     long keys = segments.stream().mapToLong(one -> one.getKeys().getKeys()).max().orElse(0);
     return (int) Math.max(1, limits.mergedMax() / Math.max(1, keys / limits.records()));
+  }
+
+  /** Tombstones before this offset are removed. */
+  public long tombstonesBefore() {
+    return keepsTombstones ? 0 : expiredBefore;
   }
 
   public long endOffset() {

@@ -65,7 +65,7 @@ public final class Superseded {
     // Aborted records must be gone before their marker expires.
     return holdsDeletedValue
         || keys.getHasAborted()
-        || PassPlan.hasTombstoneBefore(segment, pass.expiredBefore())
+        || PassPlan.hasTombstoneBefore(segment, pass.tombstonesBefore())
         || (records() > 0
             && (pass.isThorough() || records() * WORTH_ONE_IN >= segment.getRecords()));
   }

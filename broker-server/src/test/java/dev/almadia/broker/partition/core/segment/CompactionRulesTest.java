@@ -11,6 +11,7 @@ import dev.almadia.broker.partition.core.retention.RetentionLimits.LogEnd;
 import dev.almadia.broker.partition.core.segment.CompactionRules.Moment;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.internal.v1.SegmentListState;
+import dev.almadia.v1.Compaction;
 import dev.almadia.v1.TopicConfig;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +49,7 @@ class CompactionRulesTest {
 
     assertThat(CompactionRules.of(topic, LIMITS))
         .isEqualTo(
-            new CompactionRules(5, 5, 3, 7, ratio == null ? DIRTY_RATIO_DEFAULT : ratio, LIMITS));
+            new CompactionRules(5, 5, 3, false, 7, ratio == null ? DIRTY_RATIO_DEFAULT : ratio, LIMITS));
   }
 
   @ParameterizedTest
@@ -259,6 +260,34 @@ class CompactionRulesTest {
   }
 
   @Test
+  void aKeptTombstoneStartsNoPassAndSurvivesOne() {
+    add(1, 0).getKeysBuilder().setFirstTombstoneOffset(0);
+    mark(10, 1_000);
+    var rules =
+        new CompactionRules(
+            MIN_AGE_MS, MAX_AGE_MS, DELETES_MS, true, NEVER, DIRTY_RATIO_DEFAULT, LIMITS);
+
+    assertThat(rules.pass(list(), at(999_999), false)).isNull();
+    assertThat(rules.pass(list(), at(999_999), true).tombstonesBefore()).isZero();
+    assertThat(rules.pass(list(), at(999_999), true).expiredBefore()).isEqualTo(9);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 86400000, false", "true, 86400000, true", "true, 5000, false"})
+  void aGrownTopicKeepsItsTombstonesUnlessTheUserSaysHowLong(
+      boolean hasGrown, long deletesMs, boolean keeps) {
+    TopicConfig config =
+        TopicConfig.newBuilder()
+            .setCompaction(Compaction.COMPACTION_ON)
+            .setCompactionDeletesMs(deletesMs)
+            .build();
+    List<TopicImage.Growth> growths = hasGrown ? List.of(new TopicImage.Growth(1, 2)) : List.of();
+    var topic = new TopicImage("t", 1, 3, config, Map.of(), List.of(), 2, 2, 0, "", growths);
+
+    assertThat(CompactionRules.of(topic, LIMITS).keepsTombstones()).isEqualTo(keeps);
+  }
+
+  @Test
   void aPassTakesFewerSegmentsAtOnceIfOneHasTheKeysOfSeveral() {
     add(1, 0).getKeysBuilder().setKeys(LIMITS.records());
     assertThat(PassPlan.windowSize(list().segments(), LIMITS)).isEqualTo(LIMITS.mergedMax());
@@ -268,7 +297,7 @@ class CompactionRulesTest {
   }
 
   private static CompactionRules rules(long minAgeMs, long intervalMs, double dirtyRatio) {
-    return new CompactionRules(minAgeMs, MAX_AGE_MS, DELETES_MS, intervalMs, dirtyRatio, LIMITS);
+    return new CompactionRules(minAgeMs, MAX_AGE_MS, DELETES_MS, false, intervalMs, dirtyRatio, LIMITS);
   }
 
   /** A moment at which the log has some bytes behind the list. */

@@ -120,7 +120,7 @@ final class ModelPartition {
 
   /** Adds the mark of a pass over all segments. */
   ModelPartition passed() {
-    PassPlan all = new PassPlan(list.segments(), true, 0, nowMs, true);
+    PassPlan all = new PassPlan(list.segments(), true, 0, false, nowMs, true);
     commit(SegmentChange.newBuilder().setCompaction(all.ended(list, false, nowMs)));
     return this;
   }

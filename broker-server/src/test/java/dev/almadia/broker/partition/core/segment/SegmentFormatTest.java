@@ -286,7 +286,7 @@ class SegmentFormatTest {
 
   private void checkPrefixes(boolean isFirstLost, int seeds) {
     int lost = isFirstLost ? 1 : 0;
-    var pass = new PassPlan(List.of(), false, 0, 0, !isFirstLost);
+    var pass = new PassPlan(List.of(), false, 0, false, 0, !isFirstLost);
     for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       List<Made> segments =

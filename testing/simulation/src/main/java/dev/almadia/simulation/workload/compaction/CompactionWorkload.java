@@ -35,7 +35,9 @@ import dev.almadia.v1.VerifyPartitionRequest;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -49,6 +51,9 @@ import org.jspecify.annotations.Nullable;
  * Bits flip in segments of which all replicas have a copy.
  */
 public final class CompactionWorkload implements Workload {
+
+  /** One look-up in so many names no partition. */
+  private static final int SEARCH_ONE_IN = 4;
 
   private static final long RETRY_MILLIS = 100;
 
@@ -64,6 +69,7 @@ public final class CompactionWorkload implements Workload {
   private final boolean isTiered;
   private @Nullable Tiers tiers;
   private boolean hasMember;
+  private long lookUps;
 
   /** Null on a shared topic, whose other clients earn allowances that nobody counts. */
   private @Nullable CostChecks costs;
@@ -219,6 +225,10 @@ public final class CompactionWorkload implements Workload {
                   .forEach(one -> table.checkTime(timeMs, one)));
     } else if (TopicCompaction.isOn(topic.image().config())) {
       ByteString key = random.pick(table.keys);
+      if (++lookUps % SEARCH_ONE_IN == 0 && maySearch()) {
+        search(key);
+        return;
+      }
       Long known = table.records().offsetsOf(key).lower(end);
       call(
           ConsumerServiceGrpc.getGetLatestMethod(),
@@ -229,6 +239,37 @@ public final class CompactionWorkload implements Workload {
               .build(),
           response -> table.checkLatest(key, known, response));
     }
+  }
+
+  /** The ledgers have no times of a mirror's source, by which its records are compared. */
+  private boolean maySearch() {
+    return Features.isUsed(Feature.KEY_SEARCH, cluster.image())
+        && !topic.image().config().hasMirroredFrom();
+  }
+
+  /** All tables have the same keys, so most keys are in several partitions. */
+  private void search(ByteString key) {
+    Map<Table, Long> known = new LinkedHashMap<>();
+    for (Table table : tables) {
+      Long offset = table.records().offsetsOf(key).lower(table.records().endOffset());
+      if (offset != null) {
+        known.put(table, offset);
+      }
+    }
+    call(
+        ConsumerServiceGrpc.getGetLatestMethod(),
+        GetLatestRequest.newBuilder().setTopic(topic.name()).setKey(key).build(),
+        response -> {
+          boolean isFound = response.hasRecord() || response.getDeleted();
+          for (Table table : tables) {
+            Long offset = known.get(table);
+            if (isFound && table.partition == response.getPartition()) {
+              table.checkLatest(key, offset, response);
+            } else if (offset != null) {
+              table.checkNotOverlooked(key, offset, response);
+            }
+          }
+        });
   }
 
   /** Only runs that have other groups get this one, so the rest need no coordinators. */

@@ -209,6 +209,34 @@ final class Table {
         });
   }
 
+  /**
+   * A search of all partitions that answers from elsewhere has not overlooked a newer value here.
+   *
+   * @param known the key's newest committed offset when the call began
+   */
+  void checkNotOverlooked(ByteString key, long known, GetLatestResponse response) {
+    check(
+        "a look-up finds the newest record of all partitions",
+        () -> {
+          boolean isFound = response.hasRecord() || response.getDeleted();
+          boolean isRight =
+              known < ledger.startOffset()
+                  || records().offsetsOf(key).tailSet(known, true).stream()
+                      .map(records()::at)
+                      // A tombstone may have expired.
+                      .anyMatch(state ->
+                          !state.record().hasValue()
+                              || (isFound && state.appendTimeMs() <= response.getAppendTimeMs()));
+          return isRight
+              ? null
+              : "'%s' was at %d, and the answer is %s"
+                  .formatted(
+                      key.toStringUtf8(),
+                      known,
+                      isFound ? response.getPartition() + "/" + response.getOffset() : "none");
+        });
+  }
+
   /** No record that is kept before the answer has reached the time. */
   void checkTime(long timeMs, ResolvedOffset answer) {
     check(
