@@ -205,8 +205,8 @@ class Jobs:
         expected = [[value, *places[value], "duplicate" if value in "abacbad"[:at] else "new"] for at, value in enumerate("abacbad")]
         same(words(self.sender, "ids"), expected, "acknowledged")
         same(sorted(words(self.sender, "read")), [["a", "a"], ["b", "b"], ["c", "-"], ["d", "d"]], "read")
-        same(self.values("plain"), ["x", "y"], "stored without a window")
-        same(sum("dedup.window" in line for line in log_of(self.sender).splitlines()), 1, "warnings that name dedup.window")
+        same(self.values("plain"), ["x", "y"], "stored with the default window")
+        same(sum("dedup.window" in line for line in log_of(self.sender).splitlines()), 0, "warnings that name dedup.window")
 
     def delay(self) -> None:
         refused = ["INVALID_ARGUMENT", "NOT_APPLIED"]

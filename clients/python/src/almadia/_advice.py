@@ -45,6 +45,7 @@ ADVICE = {
     "CODEC_NOT_ALLOWED": "produce with the codec that the error names (--compression), or change the setting with `almadia topics alter`",
     "SIZE_MISMATCH": "set uncompressed_bytes to the size of the serialized RecordSet before compression",
     "RECORD_ID_TOO_LONG": "use shorter ids, such as a UUID or a hash of the long id",
+    "RECORD_IDS_OFF": "run 'almadia topics alter TOPIC --config dedup.window=default', or leave the id out",
     "RECORD_ID_LIMIT": "wait until the oldest ids leave the window (oldest_ms + window_ms), or spread the records over more partitions",
     "GROUP_NOT_FOUND": "see `almadia groups list`",
     "GROUP_NOT_EMPTY": "stop its consumers, or remove them with `almadia groups kick`; then try again",

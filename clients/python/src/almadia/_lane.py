@@ -26,8 +26,8 @@ UNACKED_BATCHES_MAX = 8
 # A producer is dropped without its lock, so an idle lane can miss that. It looks again after this time.
 IDLE_CHECK_SECONDS = 1.0
 # The broker refuses a batch with these reasons because of what is in it. The other records can be stored.
-RECORD_REASONS = ("KEY_REQUIRED", "RECORD_TOO_LARGE", "BATCH_TOO_LARGE", "RECORD_ID_TOO_LONG", "MALFORMED_RECORDS", "PARTITION_NOT_FOUND",
-                  "SCHEMA_MISMATCH")
+RECORD_REASONS = ("KEY_REQUIRED", "RECORD_TOO_LARGE", "BATCH_TOO_LARGE", "RECORD_ID_TOO_LONG", "RECORD_IDS_OFF", "MALFORMED_RECORDS",
+                  "PARTITION_NOT_FOUND", "SCHEMA_MISMATCH")
 
 
 class Lane:

@@ -141,10 +141,10 @@ export const TOPIC_SETTINGS = [
   {
     key: 'dedup.window',
     field: 'dedupWindowMs',
-    fallback: 'off',
+    fallback: 'default',
     units: TIME_UNITS,
     words: { off: '0' },
-    about: 'How long a partition remembers record ids, such as 10m or off.',
+    about: 'How long a partition remembers record ids, such as 1h. The default is 10m, or as many as fit. With off, ids are refused.',
   },
   {
     key: 'schema.value',
@@ -172,6 +172,24 @@ export const TOPIC_SETTINGS = [
     about: 'The subject of the keys, or a prefix with *. The default is TOPIC-key.',
   },
 ];
+
+const DEDUP_WINDOW = 'dedup.window';
+
+/**
+ * The settings of a topic. The API has no window for both the default and off, and only the sources tell them apart.
+ * @param {Api.Topic} topic
+ * @returns {Api.TopicConfig}
+ */
+export function settingsOf({ config = {}, sources }) {
+  if (Number(config.dedupWindowMs)) return config;
+  return { ...config, dedupWindowMs: sources?.own?.includes(DEDUP_WINDOW) ? '0' : undefined };
+}
+
+/**
+ * The sources with which a request switches the window off, or gives it its default.
+ * @param {string | undefined} text the new value of dedup.window, if it changes
+ */
+export const windowSources = (text) => ({ own: text === 'off' ? [DEDUP_WINDOW] : [], cluster: text === 'default' ? [DEDUP_WINDOW] : [] });
 
 /** @param {Api.TopicConfig} [config] */
 export const isCompacted = (config) => config?.compaction === 'COMPACTION_ON';
@@ -211,6 +229,7 @@ export function settingText({ field, fallback, words = {}, units }, config = {})
  * @param {string} text
  */
 export function settingValue({ key, words = {}, units }, text) {
+  if (key === DEDUP_WINDOW && text === 'default') return '0';
   if (Object.hasOwn(words, text)) return words[text];
   const value = units ? parseQuantity(text, units) : text;
   // The API would take 0 for the default.

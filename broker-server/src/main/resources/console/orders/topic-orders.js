@@ -9,7 +9,7 @@ import { parsePairs, parseWhole } from '../lib/units.js';
 import { queuesOf } from '../queues/trouble.js';
 import { muted, notice } from '../ui/layout.js';
 import { planTable } from './order.js';
-import { COMPACTION, isCompacted, RETENTION_TIME, settingField, settingText, settingValue, TOPIC_SETTINGS } from './topic-config.js';
+import { COMPACTION, isCompacted, RETENTION_TIME, settingField, settingsOf, settingText, settingValue, TOPIC_SETTINGS, windowSources } from './topic-config.js';
 
 const QUEUE_PAGES_MAX = 20;
 
@@ -92,7 +92,9 @@ async function planUpdate(request, effect, options) {
  * @param {TopicSetting} setting
  * @returns {Order}
  */
-export function changeSetting({ topic, config, etag }, setting) {
+export function changeSetting(described, setting) {
+  const { topic, etag } = described;
+  const config = settingsOf(described);
   // retention.group and retention.group.max.bytes are only valid together, and the settings of compaction belong together.
   const settings = TOPIC_SETTINGS.filter(({ key }) => key.startsWith(setting.key) || setting.key.startsWith(key));
   return {
@@ -104,7 +106,7 @@ export function changeSetting({ topic, config, etag }, setting) {
       const changed = settings.filter((each) => values[each.key] !== settingText(each, config));
       const update = Object.fromEntries(changed.map((each) => [each.field, settingValue(each, values[each.key])]));
       return planUpdate(
-        { topic: { topic, config: update }, updateMask: changed.map(({ field }) => `config.${field}`).join(), etag },
+        { topic: { topic, config: update }, updateMask: changed.map(({ field }) => `config.${field}`).join(), etag, sources: windowSources(values['dedup.window']) },
         changed.map((each) => `Changes ${each.key} from ${settingText(each, config)} to ${values[each.key]}.`).join(' '),
         { config: changed.map(({ key }) => `${key}=${values[key]}`) },
       );

@@ -14,7 +14,7 @@ import { almadiaLine } from '../lib/shell.js';
 import { changeReplication } from '../orders/cluster-orders.js';
 import { orderButton } from '../orders/order.js';
 import { produceRecord } from '../orders/record-orders.js';
-import { isCompacted, isMirrored, RETENTION_TIME, settingText, subjectOf, TOPIC_SETTINGS } from '../orders/topic-config.js';
+import { isCompacted, isMirrored, RETENTION_TIME, settingsOf, settingText, subjectOf, TOPIC_SETTINGS } from '../orders/topic-config.js';
 import { addPartitions, changeLabels, changeSetting, createTopic, deleteTopic, labelLines } from '../orders/topic-orders.js';
 import { queueTable, useQueues } from '../queues/queue-list.js';
 import { RecordsTab } from '../records/records-tab.js';
@@ -261,7 +261,7 @@ function settingsTab(topic) {
   const rows = [
     ...TOPIC_SETTINGS.map((setting) => ({
       ...setting,
-      value: settingText(setting, topic.config),
+      value: settingText(setting, settingsOf(topic)),
       order: () => changeSetting(topic, setting),
     })),
     {

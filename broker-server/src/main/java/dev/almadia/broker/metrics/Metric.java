@@ -417,6 +417,11 @@ public enum Metric {
       "Producers remembered by this broker's replicas, counted once per partition"),
   RECORD_IDS(
       Kind.GAUGE, "almadia.record.ids", "ids", "Record ids remembered by this broker's replicas"),
+  RECORD_IDS_DROPPED(
+      Kind.COUNTER,
+      "almadia.record.ids.dropped",
+      "ids",
+      "Record ids that topics with the default dedup.window forgot early, because they had no room"),
 
   SUBSCRIPTIONS(Kind.GAUGE, "almadia.subscriptions", "streams", "Open Subscribe streams"),
   GROUP_LAG_RECORDS(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.apply;
 
+import dev.almadia.cli.topics.DedupWindow;
 import dev.almadia.cli.topics.TopicConfigs;
 import dev.almadia.cli.topics.TopicDocument;
 import dev.almadia.v1.ChangeReplicationFactorRequest;
@@ -101,8 +102,19 @@ record TopicChange(
 
   List<String> changedSettings() {
     return TopicConfigs.KEYS.stream()
-        .filter(key -> !TopicConfigs.isSame(key, before.getConfig(), after.getConfig()))
+        .filter(key ->
+            !TopicConfigs.isSame(key, before.getConfig(), after.getConfig())
+                || (key.equals(TopicConfigs.DEDUP_WINDOW) && switchesWindow()))
         .toList();
+  }
+
+  /** Whether dedup.window goes from its default to off, or back. The settings have 0 for both. */
+  private boolean switchesWindow() {
+    List<String> opposite =
+        DedupWindow.isUnset(before) ? sources.getOwnList() : sources.getClusterList();
+    return before.hasSources()
+        && before.getConfig().getDedupWindowMs() == 0
+        && opposite.contains(TopicConfigs.DEDUP_WINDOW);
   }
 
   /** Lists the changes of an update, or the settings of a new topic. */
@@ -118,7 +130,8 @@ record TopicChange(
       all.add(difference(TopicDocument.REPLICATION_FACTOR, TopicDocument::replicationOf));
     }
     for (String key : changedSettings()) {
-      all.add(difference(key, topic -> TopicConfigs.value(topic.getConfig(), key)));
+      Difference shown = difference(key, topic -> TopicConfigs.value(topic.getConfig(), key));
+      all.add(key.equals(TopicConfigs.DEDUP_WINDOW) ? withDefaults(shown) : shown);
     }
     Set<String> labels = new TreeSet<>(before.getLabelsMap().keySet());
     labels.addAll(after.getLabelsMap().keySet());
@@ -130,6 +143,17 @@ record TopicChange(
       }
     }
     return Collections.unmodifiableList(all);
+  }
+
+  /** Writes "default" where a window of 0 does not mean off. */
+  private Difference withDefaults(Difference window) {
+    boolean isReset =
+        after.getConfig().getDedupWindowMs() == 0
+            && sources.getClusterList().contains(window.key());
+    return new Difference(
+        window.key(),
+        DedupWindow.isUnset(before) ? TopicConfigs.DEFAULT : window.from(),
+        isReset ? TopicConfigs.DEFAULT : window.to());
   }
 
   private Difference difference(String key, Function<Topic, String> value) {

@@ -31,6 +31,7 @@ public final class Errors {
           "COUNT_MISMATCH",
           "MALFORMED_RECORDS",
           "KEY_REQUIRED",
+          "RECORD_IDS_OFF",
           "SCHEMA_MISMATCH");
 
   /** Clients do not retry these, but the command may succeed later. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import java.util.function.BooleanSupplier;
+import dev.almadia.cli.topics.DedupWindow;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
@@ -44,7 +46,10 @@ final class JobOptions {
 
   private @Nullable Instant time;
   private String topic = "";
-  private boolean isToWarnOfIds;
+
+  /** Asked at the first id, and null afterwards. */
+  private @Nullable BooleanSupplier remembersIds;
+
   private boolean isToWarnOfTimes = true;
 
   /** Throws a {@link CliException} if the options do not fit together. */
@@ -62,7 +67,7 @@ final class JobOptions {
   /** Throws unless a queue group of the topic would deliver at the wanted time. */
   void checkTopic(AlmadiaClient client, Topic found) {
     topic = found.getTopic();
-    isToWarnOfIds = found.getConfig().getDedupWindowMs() == 0;
+    remembersIds = () -> DedupWindow.isOn(client.admin(), found);
     Instant due = due();
     try {
       if (due != null) {
@@ -81,14 +86,13 @@ final class JobOptions {
 
   /** Returns the record with the delivery time, if there is one. */
   Record complete(Record record, Console console) {
-    if (isToWarnOfIds && !record.getRecordId().isEmpty()) {
-      isToWarnOfIds = false;
-      console.say(
-          "almadia: warning: record ids remove no duplicates in topic '"
-              + topic
-              + "'; topics alter "
-              + topic
-              + " --config dedup.window=1h");
+    if (remembersIds != null && !record.getRecordId().isEmpty()) {
+      if (!remembersIds.getAsBoolean()) {
+        console.say(
+            ("almadia: warning: record ids remove no duplicates in topic '" + topic)
+                + ("'; topics alter " + topic + " --config dedup.window=1h"));
+      }
+      remembersIds = null;
     }
     Instant due = due();
     if (due != null) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import dev.almadia.cli.topics.DedupWindow;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
@@ -161,7 +162,7 @@ public final class ProduceCommand extends ClientCommand {
         Writer acks = acksFile == null ? Writer.nullWriter() : openAcks(acksFile)) {
       InputStream bytes = input.open(console);
       Topic found = UsedTopics.get(client.admin(), topic);
-      checkTopic(found);
+      checkTopic(client, found);
       jobs.checkTopic(client, found);
       RecordInput records =
           input.records(bytes, console, client.schemas(), encoding.requests(topic));
@@ -205,7 +206,7 @@ public final class ProduceCommand extends ClientCommand {
     }
   }
 
-  private void checkTopic(Topic found) {
+  private void checkTopic(AlmadiaClient client, Topic found) {
     partitions = found.getPartitions();
     Integer partition = input.partition();
     if (partition != null && (partition < 0 || partition >= partitions)) {
@@ -218,7 +219,7 @@ public final class ProduceCommand extends ClientCommand {
     if (expectedOffset != null && partition == null && partitions > 1) {
       throw CliException.usage("--expect-offset needs a partition (-p N)");
     }
-    if (input.recordId() != null && found.getConfig().getDedupWindowMs() == 0) {
+    if (input.recordId() != null && !DedupWindow.isOn(client.admin(), found)) {
       throw CliException.usage(
           String.format(
               Locale.ROOT,

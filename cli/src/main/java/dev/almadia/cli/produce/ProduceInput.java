@@ -97,8 +97,8 @@ final class ProduceInput {
       names = "--record-id",
       paramLabel = "TEXT",
       description =
-          "Id for records without their own; {line} stands for the line number. A topic"
-              + " with dedup.window stores a resent id only once")
+          "Id for records without their own; {line} stands for the line number. Within its"
+              + " dedup.window, a topic stores a resent id only once")
   private @Nullable String recordId;
 
   /** How many records got the id of the command line. */

@@ -122,7 +122,7 @@ public final class TopicConfigs {
   private static final String FOREVER = "forever";
   private static final String UNLIMITED = "unlimited";
   static final String NONE = "none";
-  static final String DEFAULT = "default";
+  public static final String DEFAULT = "default";
 
   /** In the API: keep without this limit. */
   private static final long NO_LIMIT = -1;
@@ -376,6 +376,9 @@ public final class TopicConfigs {
     Map<String, String> settings = show(topic.getConfig());
     // A default of compaction would remove records, so even its built-in value is named.
     settings.putIfAbsent(COMPACTION, OFF);
+    if (DedupWindow.isUnset(topic)) {
+      settings.remove(DEDUP_WINDOW);
+    }
     for (String key : SWITCHES) {
       if (topic.getSources().getOwnList().contains(key)
           || topic.getSources().getClusterList().contains(key)) {

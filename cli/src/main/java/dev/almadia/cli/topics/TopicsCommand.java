@@ -321,8 +321,11 @@ public final class TopicsCommand {
                     : " (read-only; the source's retention applies)"),
             "");
       }
-      TopicConfigs.show(found.getConfig())
-          .forEach((key, value) -> table.row(key, value, sourceOf(key, found)));
+      Map<String, String> settings = TopicConfigs.show(found.getConfig());
+      if (DedupWindow.isBuiltIn(admin, found)) {
+        settings.put(TopicConfigs.DEDUP_WINDOW, DedupWindow.BUILT_IN);
+      }
+      settings.forEach((key, value) -> table.row(key, value, sourceOf(key, found)));
       new TreeMap<>(found.getLabelsMap())
           .forEach((key, value) ->
               table.row(

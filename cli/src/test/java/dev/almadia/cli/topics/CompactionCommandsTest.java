@@ -121,6 +121,25 @@ class CompactionCommandsTest {
   }
 
   @Test
+  void theDefaultWindowOfRecordIdsIsShownAndAFileCanSwitchItOffAndOn() {
+    out("topics create ids");
+    String produce = "produce ids --record-id one";
+    String file = "topics: {ids: {config: {dedup.window: %s}}}";
+
+    assertThat(out("topics describe ids")).containsPattern("dedup.window +10m +built-in");
+    assertThat(out("topics export ids")).doesNotContain("dedup.window");
+    CLUSTER.run(produce, "a").succeeds();
+    assertThat(CLUSTER.run(produce, "a").succeeds().err()).contains("already stored");
+
+    assertThat(CLUSTER.run("apply -f -", file.formatted("off")).succeeds().out())
+        .contains("dedup.window default -> off");
+    CLUSTER.run(produce, "a").refuses(ExitCode.USAGE, "remembers no ids");
+    assertThat(CLUSTER.run("apply -f -", file.formatted("default")).succeeds().out())
+        .contains("dedup.window off -> default");
+    assertThat(out("topics describe ids")).containsPattern("dedup.window +10m +built-in");
+  }
+
+  @Test
   void aRecordWithoutAKeyIsRefusedWithItsBatch() {
     out("topics create keyed" + AT_ONCE);
 

@@ -34,6 +34,7 @@ final class BatchLimits {
       Set.of(
           "KEY_REQUIRED",
           "RECORD_ID_TOO_LONG",
+          "RECORD_IDS_OFF",
           "RECORD_TOO_LARGE",
           "BATCH_TOO_LARGE",
           "SCHEMA_MISMATCH");

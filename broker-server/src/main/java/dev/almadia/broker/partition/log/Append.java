@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -22,6 +23,11 @@ public record Append(
   /** A batch of no known principal. */
   public Append(TopicImage topic, int partition, ProducedBatch batch, AppendConditions conditions) {
     this(topic, partition, batch, conditions, Caller.NOBODY);
+  }
+
+  /** The same write, whose record ids are stored but not remembered. */
+  Append withoutIds() {
+    return new Append(topic, partition, batch.with(RecordIds.NONE), conditions, principal);
   }
 
   /** The error for a batch that may or may not be in the log. */

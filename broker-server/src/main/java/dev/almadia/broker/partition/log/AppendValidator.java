@@ -45,17 +45,18 @@ final class AppendValidator {
    * These limits say how much a partition remembers, and for how long.
    *
    * @param producersMax most producers
-   * @param idsMax most record ids
-   * @param dedup the topic's setting, as far as this broker has heard
-   * @param agingMs a time that has certainly been reached
+   * @param window the topic's, as far as this broker has heard
    * @param comparesNumbered whether the ids of batches with sequences are compared; otherwise they
    *     are only stored
    */
-  record Limits(
-      int producersMax, int idsMax, DedupSetting dedup, long agingMs, boolean comparesNumbered) {}
+  record Limits(int producersMax, IdWindows.Window window, boolean comparesNumbered) {}
 
-  /** The encoded stamps of an entry; each is empty if it is not needed. */
-  record Stamps(ByteSlice producer, ByteSlice recordIds) {}
+  /**
+   * The encoded stamps of an entry; each is empty if it is not needed.
+   *
+   * @param droppedIds how many ids the entry pushes out of the window before their time
+   */
+  record Stamps(ByteSlice producer, ByteSlice recordIds, int droppedIds) {}
 
   private final Append part;
   private final Limits limits;
@@ -172,7 +173,8 @@ final class AppendValidator {
   private boolean passesRecordIds(Proposal.Place at, PartitionMachine partition) {
     PartitionRecordIds index = partition.recordIds();
     // A release is never refused, so staged ids have their room already.
-    idsMax = limits.idsMax() - partition.pendingStaging().recordIds();
+    IdWindows.Window window = limits.window();
+    idsMax = window.idsMax() - (window.isElastic() ? 0 : partition.pendingStaging().recordIds());
     recordIds = index;
     ProducedBatch batch = batch();
     boolean isDeduplicated =
@@ -228,7 +230,12 @@ final class AppendValidator {
 
   /** Records the write as pending, and returns the stamps of its entry. */
   Stamps append(Proposal.Place at) {
-    return new Stamps(appendProducer(part.conditions().producer(), at), appendIds(at));
+    PartitionRecordIds index = recordIds;
+    int dropped =
+        index == null || !limits.window().isElastic()
+            ? 0
+            : index.surplus(batch().ids(), idLimits(at));
+    return new Stamps(appendProducer(part.conditions().producer(), at), appendIds(at), dropped);
   }
 
   /**
@@ -249,7 +256,7 @@ final class AppendValidator {
     ProducedBatch batch = part.batch();
     return batch.ids().size() == 0
         ? ByteSlice.EMPTY
-        : new RecordIdStamp(limits.dedup(), batch.ids()).encode(batch.count());
+        : new RecordIdStamp(limits.window().setting(), batch.ids()).encode(batch.count());
   }
 
   private ByteSlice appendProducer(@Nullable ProducerWrite write, Proposal.Place at) {
@@ -263,7 +270,8 @@ final class AppendValidator {
   }
 
   private PartitionRecordIds.Limits idLimits(Proposal.Place at) {
-    return new PartitionRecordIds.Limits(limits.dedup(), at.nowMs(), limits.agingMs(), idsMax);
+    IdWindows.Window window = limits.window();
+    return new PartitionRecordIds.Limits(window.setting(), at.nowMs(), window.agingMs(), idsMax, window.isElastic());
   }
 
   private ByteSlice appendIds(Proposal.Place at) {
@@ -331,9 +339,9 @@ final class AppendValidator {
             + " ms, and has no room for those of this batch; "
             + IDS_SETTING
             + " is "
-            + limits.idsMax(),
+            + limits.window().idsMax(),
         "limit",
-        limits.idsMax(),
+        limits.window().idsMax(),
         "setting",
         IDS_SETTING,
         "window_ms",

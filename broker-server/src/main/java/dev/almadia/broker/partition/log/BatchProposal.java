@@ -57,6 +57,7 @@ final class BatchProposal implements PartitionProposal {
   private final BrokerContext broker;
   private final Router router;
   private final ProduceMeters meters;
+  private final IdWindows idWindows;
   private final Append part;
   private final PartitionMemory memory;
   private final MirrorOrigin origin;
@@ -77,25 +78,26 @@ final class BatchProposal implements PartitionProposal {
   private boolean isPostponed;
   private Decision<Ok> admitted = Decision.ok();
 
-  BatchProposal(LocalPartitions shared, long raftGroupId, Append part, PartitionMemory memory) {
+  BatchProposal(LocalPartitions shared, long raftGroupId, Append asked, PartitionMemory memory) {
     this.memory = memory;
     this.broker = shared.broker;
     this.router = shared.parts.router();
     this.meters = shared.meters;
-    this.part = part;
     this.abortedMax = shared.segments().limits().abortedMax();
     this.raftGroupId = raftGroupId;
-    TopicImage now = broker.image().topic(part.topic().name());
-    TopicImage topic = now == null ? part.topic() : now;
+    this.idWindows = shared.idWindows;
+    TopicImage now = broker.image().topic(asked.topic().name());
+    TopicImage topic = now == null ? asked.topic() : now;
+    // A staged id holds memory until its transaction ends. Only a window of the user's pays that.
+    boolean dropsIds = asked.conditions().isStaged() && topic.config().getDedupWindowMs() == 0;
+    this.part = dropsIds ? asked.withoutIds() : asked;
     this.origin = topic.originOf(part.partition());
     this.validator =
         new AppendValidator(
             part,
             new AppendValidator.Limits(
                 shared.limits.producersMax(),
-                shared.limits.recordIdsMax(),
-                new DedupSetting(topic.revision(), topic.config().getDedupWindowMs()),
-                shared.recordIdAgingMillis(topic.config().getDedupWindowMs()),
+                idWindows.of(topic),
                 Features.isUsed(Feature.NUMBERED_RECORD_IDS, broker.image())));
   }
 
@@ -145,6 +147,7 @@ final class BatchProposal implements PartitionProposal {
     firstOffset = place.nextOffset();
     appendTimeMs = place.nowMs();
     AppendValidator.Stamps stamps = validator.append(place);
+    idWindows.noteDropped(part.topic(), stamps.droppedIds());
     byte[] payload =
         StoredBatches.write(
             new StoredBatches.Stored(

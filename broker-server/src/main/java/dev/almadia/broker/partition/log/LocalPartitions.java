@@ -61,6 +61,7 @@ public final class LocalPartitions {
   final ProduceMeters meters;
   final MemoryPressure pressure;
   final ProducerEviction eviction;
+  final IdWindows idWindows;
   final UnfinishedEntries unfinished = new UnfinishedEntries(UNFINISHED_BYTES_MAX);
   private final ArrayPool arrays;
   private final ReadPool filterLane;
@@ -77,6 +78,7 @@ public final class LocalPartitions {
     this.limits = limits;
     pressure = new MemoryPressure(broker);
     eviction = new ProducerEviction(broker, open.values());
+    idWindows = new IdWindows(this, open.values());
     broker
         .memory()
         .watch(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerError;
@@ -94,6 +95,8 @@ public final class PartitionMemory {
   private volatile int namedCount;
   private volatile boolean nearsKafkaLimit;
   private volatile long oldestExpirableUseMs = Long.MAX_VALUE;
+  private volatile int idCount;
+  private volatile long newestIdMs;
 
   PartitionMemory(LocalPartitions shared, long raftGroupId) {
     this.shared = shared;
@@ -114,6 +117,8 @@ public final class PartitionMemory {
       namedCount = machine.producers().namedCount();
       nearsKafkaLimit = machine.producers().nearsKafkaLimit();
       oldestExpirableUseMs = machine.producers().oldestExpirableUseMs();
+      idCount = machine.recordIds().size();
+      newestIdMs = machine.recordIds().newestMs();
       producers.count(machine.owners().getProducers(), machine.producerBytes());
       transactions.count(machine.owners().getTransactions(), machine.transactionBytes());
     });
@@ -230,7 +235,7 @@ public final class PartitionMemory {
       liftKafkaLimit();
       recordOwners();
       expireKafkaProducers();
-      if (broker.nanoTime() - lastEvictionNanos >= pauseNanos && needsEviction()) {
+      if (broker.nanoTime() - lastEvictionNanos >= pauseNanos && (needsEviction() || exceedsShareOfIds(topic))) {
         lastEvictionNanos = broker.nanoTime();
         proposeAlone((place, machine) -> draftEviction(topic, place, machine));
       }
@@ -254,6 +259,18 @@ public final class PartitionMemory {
     return isShortOfTransactions()
         || (producers.bytes() > 0
             && (shared.pressure.isShort(Bound.PRODUCERS) || producers.lacksRoomFor(IDLE_PERCENT)));
+  }
+
+  /** A share shrinks when further partitions get ids, also while this one gets no write. */
+  private boolean exceedsShareOfIds(TopicImage topic) {
+    return idCount > 0
+        && TopicDedup.hasDefault(topic, broker.image())
+        && idCount > shared.idWindows.of(topic).idsMax();
+  }
+
+  /** Whether it remembers a record id from after this time. Any thread. */
+  boolean hasIdsSince(long timeMs) {
+    return newestIdMs > Math.max(0, timeMs);
   }
 
   /** Any thread. */
@@ -325,13 +342,7 @@ public final class PartitionMemory {
 
   private PartitionControl.Builder draftEviction(
       TopicImage topic, Proposal.Place place, PartitionMachine machine) {
-    long windowMs = topic.config().getDedupWindowMs();
-    var limits =
-        new PartitionRecordIds.Limits(
-            new DedupSetting(topic.revision(), windowMs),
-            place.nowMs(),
-            shared.recordIdAgingMillis(windowMs),
-            shared.limits.recordIdsMax());
+    PartitionRecordIds.Limits limits = shared.idWindows.of(topic).at(place.nowMs());
     machine.recordIds().enterTerm(place.term());
     StateEviction.Builder eviction =
         StateEviction.newBuilder().setIdsExpiredMs(machine.recordIds().evictableMs(limits));

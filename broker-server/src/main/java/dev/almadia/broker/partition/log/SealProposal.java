@@ -74,13 +74,7 @@ final class SealProposal implements PartitionProposal {
         RecordIds.stored(
             IntStream.range(0, count).toArray(),
             asked.getDigestsList().stream().mapToLong(Long::longValue).toArray());
-    long windowMs = topic.config().getDedupWindowMs();
-    var limits =
-        new PartitionRecordIds.Limits(
-            new DedupSetting(topic.revision(), windowMs),
-            known.growth().timeOf(at.term(), at.nowMs()),
-            shared.recordIdAgingMillis(windowMs),
-            shared.limits.recordIdsMax());
+    var limits = shared.idWindows.of(topic).at(known.growth().timeOf(at.term(), at.nowMs()));
     IdVerdict verdict =
         known
             .recordIds()

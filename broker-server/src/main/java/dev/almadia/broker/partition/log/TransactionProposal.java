@@ -209,18 +209,12 @@ final class TransactionProposal<R> implements PartitionProposal {
       Place place, PartitionRecordIds index, ProducedBatch batch, long timeMs) {
     MetadataImage.PartitionOfTopic known = broker.image().partitionOf(partition);
     index.enterTerm(place.term());
-    DedupSetting setting =
+    PartitionRecordIds.Limits limits =
         known == null
-            ? DedupSetting.NEVER
-            : new DedupSetting(known.topic().revision(), known.topic().config().getDedupWindowMs());
-    RecordIdStamp stamp =
-        index.stamp(
-            batch.ids(),
-            new PartitionRecordIds.Limits(
-                setting,
-                timeMs,
-                shared.recordIdAgingMillis(setting.windowMs()),
-                shared.limits.recordIdsMax()));
+            ? new PartitionRecordIds.Limits(
+                DedupSetting.NEVER, timeMs, shared.recordIdAgingMillis(0), shared.limits.recordIdsMax())
+            : shared.idWindows.of(known.topic()).at(timeMs);
+    RecordIdStamp stamp = index.stamp(batch.ids(), limits);
     if (stamp == null) {
       return ByteSlice.EMPTY;
     }

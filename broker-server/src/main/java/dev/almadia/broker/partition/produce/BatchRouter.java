@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -54,7 +55,7 @@ public final class BatchRouter {
     boolean isDeduplicated() {
       return partition == null
           && !isStaged
-          && (claim.isNamed() || topic.config().getDedupWindowMs() > 0);
+          && (claim.isNamed() || !TopicDedup.isSwitchedOff(topic));
     }
 
     /** Whether its record ids may be duplicates of those in other partitions. */
@@ -62,7 +63,7 @@ public final class BatchRouter {
       return !isStaged
           && !expectsOffset
           && call.hop() != Hop.FORWARDED
-          && topic.config().getDedupWindowMs() > 0;
+          && !TopicDedup.isSwitchedOff(topic);
     }
 
     /** The growth count that sealed partitions compare with theirs. */
@@ -164,15 +165,14 @@ public final class BatchRouter {
       Consumer<Decision<List<BatchParts.Part>>> next) {
     Integer partition = request.partition();
     int keyless = keyless(request, count);
-    check(
-        request,
-        call,
-        batch ->
-            partition == null
-                ? BatchParts.of(
-                    batch, KeySplitter.split(batch.plainRecords(), batch.count(), count, keyless))
-                : BatchParts.whole(batch, partition),
-        next);
+    check(request, call, batch -> partsOf(batch, partition, count, keyless), next);
+  }
+
+  private static List<BatchParts.Part> partsOf(
+      ProducedBatch batch, @Nullable Integer named, int count, int keyless) {
+    return named == null
+        ? BatchParts.of(batch, KeySplitter.split(batch.plainRecords(), batch.count(), count, keyless))
+        : BatchParts.whole(batch, named);
   }
 
   /**
@@ -222,7 +222,7 @@ public final class BatchRouter {
         });
   }
 
-  /** A batch that names another partition than that of its keys is not looked up. */
+  /** A batch is looked up only if it has ids, and names no other partition than its keys'. */
   private void splitByOriginals(
       Request request, CallContext call, Consumer<Decision<List<BatchParts.Part>>> next) {
     int count = request.topic().partitions().size();
@@ -231,14 +231,17 @@ public final class BatchRouter {
     check(
         request,
         call,
-        batch -> Hashed.of(batch, named != null, keyless),
+        batch ->
+            batch.ids().size() == 0
+                ? new Split(Hashed.of(batch, true, keyless), partsOf(batch, named, count, keyless))
+                : new Split(Hashed.of(batch, named != null, keyless), List.of()),
         checked -> {
-          if (checked.isRefused()) {
-            next.accept(Decision.refuse(checked.error()));
+          if (checked.isRefused() || !checked.value().parts().isEmpty()) {
+            next.accept(checked.map(Split::parts));
             return;
           }
-          Hashed all = checked.value();
-          if (named != null && (all.hashes().length == 0 || !all.isAllIn(named, count))) {
+          Hashed all = checked.value().all();
+          if (named != null && !all.isAllIn(named, count)) {
             next.accept(Decision.accept(BatchParts.whole(all.batch(), named)));
           } else {
             after(
@@ -295,8 +298,14 @@ public final class BatchRouter {
       CallContext call,
       Function<ProducedBatch, T> step,
       Consumer<Decision<T>> next) {
-    new BatchChecker<>(() -> broker.readPool().of(call.caller()), request, step)
-        .run(leaders.budget(call.deadline()), next);
+    Function<ProducedBatch, Decision<T>> ifObeyed =
+        batch ->
+            batch.ids().size() > 0 && TopicDedup.refusesIds(request.topic(), broker.image())
+                ? Decision.refuse(TopicDedup.idsOff(request.topic(), batch.ids().position(0)))
+                : Decision.accept(step.apply(batch));
+    new BatchChecker<>(() -> broker.readPool().of(call.caller()), request, ifObeyed)
+        .run(
+            leaders.budget(call.deadline()), checked -> next.accept(checked.then(done -> done)));
   }
 
   /**

@@ -42,7 +42,7 @@ final class ForwardedScans {
 
   /** Returns the request's scan, or null if this broker has to inflate the batch itself. */
   static Scan.@Nullable Sound trusted(
-      OpaqueProduceRequest request, CallContext call, int clusterLevel, TopicConfig config) {
+      OpaqueProduceRequest request, CallContext call, int clusterLevel) {
     ForwardedScan scan = request.getScan();
     int count = request.getBatch().getRecordCount();
     boolean isFromBroker = call.hop() == Hop.FORWARDED && call.isChecksummed();
@@ -51,7 +51,7 @@ final class ForwardedScans {
     if (!isFromBroker || !isComplete || scan.getFeatureLevel() < clusterLevel) {
       return null;
     }
-    RecordIds ids = BatchChecks.readsIds(config) ? idsOf(scan, count) : RecordIds.NOT_READ;
+    RecordIds ids = idsOf(scan, count);
     return ids == null
         ? null
         : new Scan.Sound(

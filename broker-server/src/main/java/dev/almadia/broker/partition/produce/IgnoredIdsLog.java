@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
@@ -12,7 +13,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns once per topic of record ids that remove no duplicates. Any thread. */
+/** Warns once per topic of record ids that remove no duplicates until an upgrade is finished. Any thread. */
 final class IgnoredIdsLog {
   private static final Logger LOG = LoggerFactory.getLogger(IgnoredIdsLog.class);
 
@@ -29,16 +30,18 @@ final class IgnoredIdsLog {
   // hot path
   void check(PartitionAppend part) {
     RecordIds ids = part.batch().ids();
-    if (ids.areIgnored()) {
+    if (ids.size() == 0) {
+      return;
+    }
+    if (TopicDedup.windowMs(part.topic(), image.get()) == 0) {
       if (isFirst(part)) {
         LOG.warn(
-            "records for topic {} have ids, which remove no duplicates there; run: almadia topics"
+            "records for topic {} have ids, which remove no duplicates there; finish the upgrade, or run: almadia topics"
                 + " alter {} --config dedup.window=1h",
             part.topic().name(),
             part.topic().name());
       }
-    } else if (ids.size() > 0
-        && part.conditions().producer() != null
+    } else if (part.conditions().producer() != null
         && !Features.isUsed(Feature.NUMBERED_RECORD_IDS, image.get())
         && isFirst(part)) {
       LOG.warn(

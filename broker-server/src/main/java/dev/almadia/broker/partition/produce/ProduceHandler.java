@@ -133,7 +133,7 @@ public final class ProduceHandler {
             !request.getTransaction().isEmpty(),
             request.hasExpectedNextOffset(),
             request.getTransaction(),
-            ForwardedScans.trusted(request, call, broker.image().featureLevel(), topic.config()));
+            ForwardedScans.trusted(request, call, broker.image().featureLevel()));
     int growthCount =
         call.hop() == Hop.FORWARDED && request.hasGeneration()
             ? request.getGeneration()

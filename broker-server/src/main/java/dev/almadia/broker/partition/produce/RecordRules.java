@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -45,7 +46,7 @@ public final class RecordRules {
                 group.getConfig().getScheduled() && QueueImage.queueOf(group, topic.name()) != null)
             .map(StoredQueueGroup::getGroup)
             .toList();
-    long windowMs = topic.config().getDedupWindowMs();
+    long windowMs = TopicDedup.windowMs(topic, image);
     boolean awaitsUpgrade = windowMs > 0 && !Features.isUsed(Feature.NUMBERED_RECORD_IDS, image);
     long retentionMs = RetentionLimits.of(topic.config()).timeMs();
     boolean isKept =

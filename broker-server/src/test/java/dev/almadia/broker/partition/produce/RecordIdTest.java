@@ -400,22 +400,28 @@ class RecordIdTest {
   }
 
   @Test
-  void theWindowCanBeSetLaterAndSwitchedOffAndOnAgain() throws Exception {
+  void idsAreObeyedByDefaultAndRefusedWhileTheWindowIsOff() throws Exception {
     try (TestCluster cluster = new TestCluster(folder, 3).startAll()) {
       create(cluster, "ids", 1, 0);
       assertOne(produce(cluster, 1, request("ids", "a")), APPLIED, 0, 1);
-      assertOne(produce(cluster, 1, request("ids", "a")), APPLIED, 1, 1);
+      assertOne(produce(cluster, 2, request("ids", "a")), DUPLICATE, 0, 1);
+      alter(cluster, "ids", HOUR_MS);
+      awaitSeen(cluster, "ids", HOUR_MS);
+      assertOne(produce(cluster, 3, request("ids", "a")), DUPLICATE, 0, 1);
+      alter(cluster, "ids", 0);
+      awaitSeen(cluster, "ids", 0);
+      assertThat(
+              refused(
+                  cluster,
+                  request("ids", "-x", "a"),
+                  ErrorReason.ERROR_REASON_RECORD_IDS_OFF,
+                  Status.Code.INVALID_ARGUMENT))
+          .containsEntry("record", "1");
+      assertOne(produce(cluster, 3, request("ids", "-x")), APPLIED, 1, 1);
       alter(cluster, "ids", HOUR_MS);
       awaitSeen(cluster, "ids", HOUR_MS);
       assertOne(produce(cluster, 1, request("ids", "a")), APPLIED, 2, 1);
       assertOne(produce(cluster, 2, request("ids", "a")), DUPLICATE, 2, 1);
-      alter(cluster, "ids", 0);
-      awaitSeen(cluster, "ids", 0);
-      assertOne(produce(cluster, 3, request("ids", "a")), APPLIED, 3, 1);
-      alter(cluster, "ids", HOUR_MS);
-      awaitSeen(cluster, "ids", HOUR_MS);
-      assertOne(produce(cluster, 1, request("ids", "a")), APPLIED, 4, 1);
-      assertOne(produce(cluster, 2, request("ids", "a")), DUPLICATE, 4, 1);
       // The shortest one there is: what is older than it is new again.
       alter(cluster, "ids", 1000);
       awaitSeen(cluster, "ids", 1000);
@@ -461,6 +467,19 @@ class RecordIdTest {
       assertThat(each(produce(cluster, 1, request("ids", "c", "a")), 2))
           .containsExactly("4 new", "0 known");
       assertOne(produce(cluster, 1, request("ids", "b", "a", "c")), DUPLICATE, 2, 3, 2, 0, 4);
+    }
+  }
+
+  @Test
+  void aFullDefaultWindowTakesFurtherIdsAndRemembersTheNewest() throws Exception {
+    try (TestCluster cluster =
+        new TestCluster(folder, 1).with("max-record-ids-per-partition", "3").startAll()) {
+      create(cluster, "ids", 1, 0);
+      assertOne(produce(cluster, 1, request("ids", "a", "b")), APPLIED, 0, 2);
+      assertOne(produce(cluster, 1, request("ids", "c", "d")), APPLIED, 2, 2);
+
+      assertThat(each(produce(cluster, 1, request("ids", "b", "d", "a")), 3))
+          .containsExactly("1 known", "3 known", "4 new");
     }
   }
 

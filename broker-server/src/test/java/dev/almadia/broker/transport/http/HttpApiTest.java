@@ -131,6 +131,22 @@ class HttpApiTest {
   }
 
   @Test
+  void anIdempotencyKeyIsObeyedOrRefused() throws Exception {
+    String create = "POST /almadia.v1.TopicService/CreateTopic";
+    call(create, json("{topic:{topic:paid,partitions:3}}").toString(), JSON);
+    call(
+        create,
+        json("{topic:{topic:unchecked,partitions:1},sources:{own:['dedup.window']}}").toString(),
+        JSON);
+    String key = "idempotency-key: payment-42";
+
+    assertThat(call("POST /v1/topics/paid/records", "x", key).text()).contains("APPLIED");
+    assertThat(call("POST /v1/topics/paid/records", "x", key).text()).contains("DUPLICATE");
+    assertThat(call("POST /v1/topics/unchecked/records", "x", key).text())
+        .contains("RECORD_IDS_OFF");
+  }
+
+  @Test
   void theLatestValueOfAKeyHasARoute() throws Exception {
     call(
         "POST /almadia.v1.TopicService/CreateTopic",

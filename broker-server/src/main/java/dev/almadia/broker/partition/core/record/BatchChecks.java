@@ -167,11 +167,6 @@ public final class BatchChecks {
     }
   }
 
-  /** Whether record ids are needed. Topics without deduplication do not pay for reading them. */
-  public static boolean readsIds(TopicConfig config) {
-    return config.getDedupWindowMs() > 0;
-  }
-
   /**
    * The size limit of a compressed batch. Incompressible data grows slightly, and a topic may
    * require compression.

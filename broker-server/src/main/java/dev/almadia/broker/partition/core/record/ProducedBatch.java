@@ -83,8 +83,13 @@ public record ProducedBatch(
         instanceof RecordSetScanner.Scan.Sound sound)) {
       throw new IllegalStateException("a sound set is unsound");
     }
+    return with(sound.ids());
+  }
+
+  /** Returns the batch with other record ids to be remembered. */
+  public ProducedBatch with(RecordIds other) {
     return new ProducedBatch(
-        records, count, crc32c, highestTimestampMs, someWithoutTimestamp, form, sound.ids());
+        records, count, crc32c, highestTimestampMs, someWithoutTimestamp, form, other);
   }
 
   /**

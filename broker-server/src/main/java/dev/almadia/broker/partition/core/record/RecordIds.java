@@ -14,12 +14,9 @@ public final class RecordIds {
 
   private static final int[] NO_REPEATS = {};
 
-  /** The ids were not read, because deduplication was off when the batch was checked. */
+  /** The scan of the batch did not ask for its ids. */
   public static final RecordIds NOT_READ =
       new RecordIds(false, new int[0], new long[0], NO_REPEATS);
-
-  /** Like {@link #NOT_READ}, but the check saw that some record has an id. Compared by identity. */
-  static final RecordIds IGNORED = new RecordIds(false, new int[0], new long[0], NO_REPEATS);
 
   public static final RecordIds NONE = new RecordIds(true, new int[0], new long[0], NO_REPEATS);
 
@@ -65,7 +62,7 @@ public final class RecordIds {
     int size = 0;
     for (RecordIds part : parts) {
       if (!part.isRead()) {
-        return unread(parts);
+        return NOT_READ;
       }
       size += part.size();
     }
@@ -83,15 +80,6 @@ public final class RecordIds {
       before += counts[i];
     }
     return of(positions, digests);
-  }
-
-  private static RecordIds unread(List<RecordIds> parts) {
-    for (RecordIds part : parts) {
-      if (part.areIgnored()) {
-        return part;
-      }
-    }
-    return NOT_READ;
   }
 
   /** Ids of the records from a number on, which become the first ones. */
@@ -140,12 +128,6 @@ public final class RecordIds {
   /** False if nobody looked for ids. */
   public boolean isRead() {
     return isRead;
-  }
-
-  /** Whether a record has an id although nobody asked for ids. */
-  @SuppressWarnings("ReferenceEquality")
-  public boolean areIgnored() {
-    return this == IGNORED;
   }
 
   /** Number of records that have an id. */

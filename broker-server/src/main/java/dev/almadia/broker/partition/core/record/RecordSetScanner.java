@@ -65,11 +65,10 @@ public final class RecordSetScanner {
   private long recordTimestampMs;
   private boolean recordHasKey;
 
-  /** Null if nobody asks for ids. */
-  private final @Nullable RecordIdReader ids;
+  private final boolean readsIds;
 
-  /** What stands for the ids if nobody asks for them. */
-  private RecordIds unread = RecordIds.NOT_READ;
+  /** Null until the first id, so that a batch without ids pays nothing. */
+  private @Nullable RecordIdReader ids;
 
   // The current record's id; length 0 means that it has none.
   private int idOffset;
@@ -83,7 +82,7 @@ public final class RecordSetScanner {
     this.setStart = start;
     this.setEnd = start + setBytes;
     this.cursor = WireReader.ofRequest(array, start);
-    this.ids = rules.readsIds() ? new RecordIdReader() : null;
+    this.readsIds = rules.readsIds();
   }
 
   /**
@@ -94,7 +93,7 @@ public final class RecordSetScanner {
   record Rules(boolean readsIds, int recordBytesMax, boolean needsKeys) {
     static Rules of(TopicConfig config) {
       return new Rules(
-          BatchChecks.readsIds(config),
+          true,
           TopicConfigs.recordBytesMax(config),
           TopicCompaction.isOn(config));
     }
@@ -190,7 +189,7 @@ public final class RecordSetScanner {
             count,
             highestTimestampMs,
             someWithoutTimestamp,
-            ids == null ? unread : ids.ids(),
+            ids != null ? ids.ids() : readsIds ? RecordIds.NONE : RecordIds.NOT_READ,
             cursor.hasLongTag())
         : new Scan.Unsound(error);
   }
@@ -234,12 +233,11 @@ public final class RecordSetScanner {
   }
 
   private void endRecord() {
-    if (idLength > 0) {
+    if (idLength > 0 && readsIds) {
       if (ids == null) {
-        unread = RecordIds.IGNORED;
-      } else {
-        ids.add(count, array, idOffset, idLength);
+        ids = new RecordIdReader();
       }
+      ids.add(count, array, idOffset, idLength);
     }
     count++;
     if (recordTimestampMs == 0) {

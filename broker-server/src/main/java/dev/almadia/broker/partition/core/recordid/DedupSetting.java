@@ -18,9 +18,12 @@ public record DedupSetting(long revision, long windowMs) {
     }
   }
 
-  /** The newer of two; this one if they are of the same change. */
+  /**
+   * The newer of two. The default window begins without a change of its topic, so at one revision a
+   * window is newer than none.
+   */
   DedupSetting newest(DedupSetting other) {
-    return other.revision > revision ? other : this;
+    return other.revision > revision || (other.revision == revision && !isOn()) ? other : this;
   }
 
   /** Whether deduplication by record id is on. */

@@ -42,6 +42,16 @@ final class IdRing {
     return CELL_BYTES * (ids <= highs.length ? highs.length : cellsFor(ids));
   }
 
+  /** The heap of the smallest ring with room for so many ids. */
+  static long bytesOf(int ids) {
+    return CELL_BYTES * cellsFor(ids);
+  }
+
+  /** The most ids whose ring fits into so many bytes, but at least those of the smallest ring. */
+  static int idsWithin(long bytes) {
+    return Integer.highestOneBit(Math.clamp(bytes / CELL_BYTES, CELLS_MIN, Integer.MAX_VALUE));
+  }
+
   private static int cellsFor(int ids) {
     return Math.max(CELLS_MIN, Integer.highestOneBit(2 * ids - 1));
   }

@@ -40,8 +40,15 @@ public final class PartitionRecordIds {
    * @param nowMs the log's time if a batch is appended now, milliseconds since 1970
    * @param agingMs a time that has certainly been reached; 0 if none is known
    * @param idsMax most ids that the partition may hold
+   * @param isElastic whether the oldest ids then make room; otherwise new ones are refused
    */
-  public record Limits(DedupSetting setting, long nowMs, long agingMs, int idsMax) {}
+  public record Limits(
+      DedupSetting setting, long nowMs, long agingMs, int idsMax, boolean isElastic) {
+    /** The limits of a window that drops no id early. */
+    public Limits(DedupSetting setting, long nowMs, long agingMs, int idsMax) {
+      this(setting, nowMs, agingMs, idsMax, false);
+    }
+  }
 
   /** State after the last applied entry; the same on every replica at that index. */
   private final RecordIdIndex index = new RecordIdIndex();
@@ -76,14 +83,31 @@ public final class PartitionRecordIds {
         return new IdVerdict.Known(originals);
       }
     }
-    int held = index.ring().size() + pendingIds.size();
-    if (ids.size() > 0 && held + (long) ids.size() > limits.idsMax()) {
-      int gone = index.ring().countUpTo(expiredMs) + pendingIds.countUpTo(expiredMs);
-      if (held - gone + (long) ids.size() > limits.idsMax()) {
-        return new IdVerdict.Full(setting.windowMs(), oldestMs(gone));
-      }
-    }
-    return new IdVerdict.Append();
+    return isElastic(limits) || surplus(ids, limits) == 0
+        ? new IdVerdict.Append()
+        : new IdVerdict.Full(setting.windowMs(), oldestMs(countUpTo(expiredMs)));
+  }
+
+  /** The most ids that fit into so many bytes of heap. */
+  public static int idsWithin(long bytes) {
+    return IdRing.idsWithin(bytes);
+  }
+
+  /** A leader whose metadata lags must not drop the ids of a window that the user has set since. */
+  private boolean isElastic(Limits limits) {
+    return limits.isElastic() && limits.setting().equals(setting().newest(limits.setting()));
+  }
+
+  /** How many ids of a batch find no room among those that have not expired. */
+  public int surplus(RecordIds ids, Limits limits) {
+    long over = (long) index.ring().size() + pendingIds.size() + ids.size() - limits.idsMax();
+    return over <= 0 || ids.size() == 0
+        ? 0
+        : Math.clamp(over - countUpTo(expiredMs(ids, limits)), 0, ids.size());
+  }
+
+  private int countUpTo(long timeMs) {
+    return index.ring().countUpTo(timeMs) + pendingIds.countUpTo(timeMs);
   }
 
   /** Ids from this time or earlier have expired when the batch is appended. */
@@ -95,10 +119,11 @@ public final class PartitionRecordIds {
   }
 
   /**
-   * The heap that a validated batch would add. Ids that take the place of expired ones add none.
+   * The heap that a validated batch must be granted. Ids that take the place of expired ones need
+   * none, and an elastic window has its room already.
    */
   public long growthBytes(RecordIds ids, int stagedIds, Limits limits) {
-    if (ids.size() == 0 || !setting().newest(limits.setting()).isOn()) {
+    if (ids.size() == 0 || !setting().newest(limits.setting()).isOn() || isElastic(limits)) {
       return 0;
     }
     IdRing ring = index.ring();
@@ -118,6 +143,10 @@ public final class PartitionRecordIds {
         setting.isOn()
             ? Math.max(1, Math.min(limits.nowMs(), limits.agingMs()) - setting.windowMs())
             : Long.MAX_VALUE;
+    int over = size() - limits.idsMax();
+    if (over > 0 && isElastic(limits)) {
+      expiredMs = Math.max(expiredMs, index.ring().timeMs(index.ring().cell(over - 1)));
+    }
     return index.ring().canShrink() || index.ring().countUpTo(expiredMs) > 0 ? expiredMs : 0;
   }
 
@@ -201,6 +230,12 @@ public final class PartitionRecordIds {
   public @Nullable RecordIdStamp stamp(RecordIds ids, Limits limits) {
     DedupSetting before = setting();
     DedupSetting setting = before.newest(limits.setting());
+    if (isElastic(limits)) {
+      // Most topics never get an id, and their entries need no stamp.
+      return ids.size() + size() + pendingIds.size() == 0
+          ? null
+          : new RecordIdStamp(setting, ids, skippedMs(ids, limits), limits.idsMax());
+    }
     if (setting.isOn()) {
       return new RecordIdStamp(setting, ids, skippedMs(ids, limits));
     }
@@ -273,6 +308,11 @@ public final class PartitionRecordIds {
   public boolean holdsBelow(long offset) {
     IdRing ring = index.ring();
     return ring.size() > 0 && ring.offset(ring.cell(0)) < offset;
+  }
+
+  /** The append time of the newest applied id; 0 if there is none. */
+  public long newestMs() {
+    return size() == 0 ? 0 : index.ring().timeMs(index.ring().cell(size() - 1));
   }
 
   /** Number of ids that are applied. */

@@ -10,7 +10,7 @@ import dev.almadia.broker.partition.core.retention.LogGrowth;
  *
  * <p>An id appended at time t is known while t + window is above the query's time. Queries never
  * use a time before the log's, so the window is exact. A window that was extended starts with the
- * ids that the shorter one kept.
+ * ids that the shorter one kept. A stamp with a limit also drops the oldest ids beyond it.
  */
 final class RecordIdIndex {
 
@@ -37,8 +37,18 @@ final class RecordIdIndex {
     ring.clampTimesTo(timeMs);
     ring.dropOldest(ring.countUpTo(timeMs - setting.windowMs()));
     RecordIds ids = stamp.ids();
-    for (int id = 0; id < ids.size(); id++) {
+    int keptMax = stamp.keptMax();
+    int first = 0;
+    if (keptMax > 0) {
+      // Room is made first, or the ring would double.
+      ring.dropOldest(Math.clamp((long) ring.size() + ids.size() - keptMax, 0, ring.size()));
+      first = Math.max(0, ids.size() - keptMax);
+    }
+    for (int id = first; id < ids.size(); id++) {
       ring.add(ids.high(id), ids.low(id), firstOffset + ids.position(id), timeMs);
+    }
+    if (keptMax > 0 && ring.bytesFor(0) > IdRing.bytesOf(keptMax)) {
+      ring.shrink();
     }
   }
 

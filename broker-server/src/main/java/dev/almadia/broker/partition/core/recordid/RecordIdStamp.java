@@ -16,8 +16,9 @@ import java.nio.ByteBuffer;
  * @param ids of the batch's records
  * @param skippedMs how far the log's time has jumped since the previous stamp without proof that
  *     this time has passed; remembered ids do not age by it
+ * @param keptMax the partition keeps only so many of its newest ids; 0 for all in the window
  */
-public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs) {
+public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs, int keptMax) {
   private static final int DIGEST_BYTES = 16;
 
   /** Most bytes beside those for each id. */
@@ -31,6 +32,11 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs)
     this(setting, ids, 0);
   }
 
+  /** A stamp that keeps all ids of the window. */
+  public RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs) {
+    this(setting, ids, skippedMs, 0);
+  }
+
   /**
    * Encodes the stamp.
    *
@@ -41,7 +47,8 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs)
         dev.almadia.internal.v1.RecordIdStamp.newBuilder()
             .setWindowMs(setting.windowMs())
             .setRevision(setting.revision())
-            .setSkippedMs(skippedMs);
+            .setSkippedMs(skippedMs)
+.setKeptMax(keptMax);
     if (ids.size() > 0) {
       byte[] bytes = new byte[DIGEST_BYTES * ids.size()];
       ByteBuffer digests = ByteBuffer.wrap(bytes);
@@ -76,7 +83,8 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs)
       return new RecordIdStamp(
           new DedupSetting(stamp.getRevision(), stamp.getWindowMs()),
           idsOf(stamp),
-          stamp.getSkippedMs());
+          stamp.getSkippedMs(),
+stamp.getKeptMax());
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       throw new IllegalStateException("no stamp of record ids: " + e.getMessage(), e);
     }

@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.recordid;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import com.google.common.hash.Hashing;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds.Batch;
@@ -71,6 +72,67 @@ class PartitionRecordIdsTest {
     long[] appended = new long[originals.newCount()];
     Arrays.setAll(appended, i -> firstNew + i);
     return originals.offsets(appended);
+  }
+
+  /** Validates and commits a batch under an elastic window, with the stamp as the log stores it. */
+  private void write(DedupSetting setting, int idsMax, String... texts) {
+    Limits elastic = new Limits(setting, 10_000, 10_000, idsMax, true);
+    RecordIds batch = of(List.of(texts));
+    assertThat(ids.validate(2, new Batch(batch, texts.length, true), elastic))
+        .isEqualTo(new IdVerdict.Append());
+    assertThat(ids.growthBytes(batch, 0, elastic)).isZero();
+    RecordIdStamp stamp = RecordIdStamp.decode(ids.stamp(batch, elastic).encode(texts.length));
+    ids.apply(1, stamp, nextOffset, 10_000);
+    nextOffset += texts.length;
+  }
+
+  @Test
+  void aFullElasticWindowForgetsItsOldestIdsAndRefusesNothing() {
+    write(WINDOW, 3, "a", "b");
+    assertThat(ids.surplus(of(List.of("c", "d")), new Limits(WINDOW, 10_000, 10_000, 3, true)))
+        .isEqualTo(1);
+    write(WINDOW, 3, "c", "d");
+
+    assertThat(offsets(validate(10_000, "a", "b", "d"), 99)).containsExactly(99, 41, 43);
+
+    write(WINDOW, 3, "e", "f", "g", "h");
+
+    assertThat(offsets(validate(10_000, "e", "f", "h"), 99)).containsExactly(99, 45, 47);
+  }
+
+  @Test
+  void anElasticWindowGivesBackItsHeapWhenItsShareShrinks() {
+    write(WINDOW, 1024, IntStream.range(0, 1000).mapToObj(i -> "i" + i).toArray(String[]::new));
+    long fullBytes = ids.heapBytes(0);
+
+    assertThat(ids.evictableMs(new Limits(WINDOW, 10_000, 10_000, 256, true))).isEqualTo(10_000);
+    write(WINDOW, 256, "next");
+
+    assertThat(ids.heapBytes(0)).isEqualTo(fullBytes / 4);
+    assertThat(PartitionRecordIds.idsWithin(fullBytes / 2 - 1)).isEqualTo(256);
+  }
+
+  @Test
+  void anElasticWindowStampsNothingUntilItGetsAnId() {
+    assertThat(ids.stamp(RecordIds.NONE, new Limits(WINDOW, 10_000, 10_000, MAX, true))).isNull();
+  }
+
+  @Test
+  void theDefaultWindowBeginsWithoutANewRevision() {
+    apply(new DedupSetting(WINDOW.revision(), 0), 9_000, "");
+    write(WINDOW, MAX, "a");
+
+    assertThat(offsets(validate(new DedupSetting(WINDOW.revision(), 0), 10_000, "a"), 0))
+        .containsExactly(41);
+  }
+
+  @Test
+  void aLeaderWithStaleMetadataDropsNoIdOfAWindowThatWasSetSince() {
+    apply(new DedupSetting(WINDOW.revision() + 1, 5_000), 10_000, "a");
+    Limits stale = new Limits(WINDOW, 10_000, 10_000, 1, true);
+
+    assertThat(ids.validate(2, new Batch(of(List.of("b")), 1, true), stale))
+        .isInstanceOf(IdVerdict.Full.class);
   }
 
   @Test
