@@ -117,7 +117,7 @@ public final class AvroSchema implements ParsedSchema {
 
   @Override
   public Comparison read(ParsedSchema writer, boolean isLenient) {
-    return Resolution.compare(root, ((AvroSchema) writer).root);
+    return Resolution.compare(root, ((AvroSchema) writer).root, isLenient);
   }
 
   @Override

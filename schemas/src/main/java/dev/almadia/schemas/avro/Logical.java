@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 sealed interface Logical permits Logical.OfNumber, Logical.OfBytes {
   String name();
 
-  /** What its numbers mean, for warnings. */
+  /** What its numbers mean. A reader must agree with the writer in this. */
   default String meaning() {
     return name();
   }

@@ -75,12 +75,17 @@ final class Resolution {
   /** For each union of the reader, its named branches by simple name and by dot and alias. */
   private final IdentityHashMap<Type, Map<String, List<Type>>> branches = new IdentityHashMap<>();
 
-  private Resolution() {}
+  /** Whether a changed meaning of stored values is only a warning. */
+  private final boolean isLenient;
 
-  static Comparison compare(Type reader, Type writer) {
+  private Resolution(boolean isLenient) {
+    this.isLenient = isLenient;
+  }
+
+  static Comparison compare(Type reader, Type writer, boolean isLenient) {
     Pair top = new Pair(reader, writer);
     try {
-      new Resolution().solve(top);
+      new Resolution(isLenient).solve(top);
     } catch (Misfit e) {
       return new Comparison(
           List.of("/: the reader and the writer are too complex to compare"), List.of());
@@ -304,7 +309,7 @@ final class Resolution {
     }
   }
 
-  /** Avro ignores logical types here, so 1.50 can become 0.150 without an error. */
+  /** Avro's library ignores logical types here, so it reads 1.50 as 0.150 without an error. */
   private void meanings(Pair pair, @Nullable Path path, Type reader, Type writer) throws Misfit {
     if (reader.logical == null || writer.logical == null || reader.logical.equals(writer.logical)) {
       return;
@@ -312,12 +317,14 @@ final class Resolution {
     budget.spend(STEPS_PER_OBJECT);
     String read = reader.logical.meaning();
     String written = writer.logical.meaning();
-    if (!read.equals(written)) {
-      pair.findings.add(
-          new Finding(
-              path,
-              false,
-              () -> "the writer stores " + written + ", the reader takes it as " + read));
+    if (read.equals(written)) {
+      return;
+    }
+    Supplier<String> text = () -> "the writer stores " + written + ", the reader takes it as " + read;
+    if (isLenient) {
+      pair.findings.add(new Finding(path, false, text));
+    } else {
+      conflict(pair, path, () -> text.get() + "; add a new field instead");
     }
   }
 

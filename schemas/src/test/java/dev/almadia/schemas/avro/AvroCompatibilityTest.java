@@ -91,7 +91,7 @@ class AvroCompatibilityTest {
   }
 
   @Test
-  void warnsOfAnotherScaleOrUnitAndPassesIt() throws Exception {
+  void anotherScaleOrUnitIsAConflictUnlessThePolicyIsLenient() throws Exception {
     String template =
         record(
             "R",
@@ -99,11 +99,14 @@ class AvroCompatibilityTest {
             field("tax", "%s"),
             field("at", "{'type':'long','logicalType':'timestamp-%s'}"));
 
-    Comparison found =
-        read(
-            template.formatted(decimal(9, 3), decimal(12, 2), "micros"),
-            template.formatted(decimal(9, 2), decimal(9, 2), "millis"));
+    String reader = template.formatted(decimal(9, 3), decimal(12, 2), "micros");
+    String writer = template.formatted(decimal(9, 2), decimal(9, 2), "millis");
 
+    Comparison found = parse(reader).read(parse(writer), true);
+
+    assertThat(read(reader, writer).conflicts())
+        .containsExactlyElementsOf(
+            found.warnings().stream().map(text -> text + "; add a new field instead").toList());
     assertThat(found.conflicts()).isEmpty();
     assertThat(found.warnings())
         .containsExactly(

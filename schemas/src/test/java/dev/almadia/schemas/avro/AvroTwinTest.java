@@ -177,7 +177,7 @@ class AvroTwinTest {
   }
 
   @Test
-  void decidesCompatibilityAsAvroDoes() throws Exception {
+  void theLenientPolicyDecidesCompatibilityAsAvroDoes() throws Exception {
     int refused = 0;
     for (int seed = 0; seed < SEEDS; seed++) {
       Schema writer = new RandomAvro(seed, null).schema();
@@ -190,7 +190,7 @@ class AvroTwinTest {
 
       Comparison found =
           ours(reader.toString(), Strictness.NEW)
-              .read(ours(writer.toString(), Strictness.NEW), false);
+              .read(ours(writer.toString(), Strictness.NEW), true);
 
       assertThat(found.conflicts().isEmpty()).as("seed %d: %s", seed, found).isEqualTo(expected);
       refused += expected ? 0 : 1;
