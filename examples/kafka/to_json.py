@@ -18,10 +18,11 @@ def encoded(data: Optional[bytes]) -> Optional[str]:
     return None if data is None else base64.b64encode(data).decode()
 
 
-def as_json(message: Message) -> str:
+def as_json(message: Message, partitions: int) -> str:
     return json.dumps({
-        # With an offset, `produce` uses the partition only if it is given --keep-partitions.
+        # `produce` keeps the partition if its topic has as many. Otherwise it goes by the key.
         "partition": message.partition(),
+        "partitions": partitions,
         "offset": message.offset(),
         # A missing timestamp is -1 in Kafka, and 0 in Almadia.
         "timestamp": max(0, message.timestamp()[1]),
@@ -45,7 +46,7 @@ def copy(consumer: Consumer, topic: str, follow: bool) -> None:
                 print(f"at the end of '{topic}' after {records:,} records", file=sys.stderr)
                 reported = records
         elif not message.error():
-            print(as_json(message))
+            print(as_json(message, len(found.partitions)))
             records += 1
             if follow:
                 behind.add(message.partition())

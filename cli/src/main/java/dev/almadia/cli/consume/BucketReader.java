@@ -67,6 +67,7 @@ final class BucketReader {
       Source found = new Source(store, cluster, cluster.topic(store, source.substring(slash + 1)));
       List<Integer> numbers = found.numbersOf(partitions);
       sink.offerDecoder(message -> found.decoder(sink, message));
+      sink.offerPartitions(_ -> found.topic().getTopic().getPartitions());
       return found.read(numbers, range, filter, sink);
     } catch (BrokerException e) {
       throw new CliException(

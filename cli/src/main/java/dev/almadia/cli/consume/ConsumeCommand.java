@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import java.util.function.ToIntFunction;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
@@ -31,14 +32,14 @@ import picocli.CommandLine.Parameters;
     name = "consume",
     description = {
       "Read records of a topic, by default one line of JSON each.",
-      "Without --offset it shows only new records, until Ctrl-C.",
+      "Without options it shows only new records, until Ctrl-C.",
       "--offset start shows the existing records and waits for more; --until-end"
-          + " stops at the current end. A range with an end (47:99) stops there.",
+          + " shows them and stops at the current end. A range with an end (47:99) stops there.",
       "With a group (-g) it resumes at the committed offsets, and commits what it has" + " printed."
     },
     footer = {
       "  almadia consume orders                         # new records, as they come",
-      "  almadia consume orders --offset start --until-end",
+      "  almadia consume orders --until-end             # all that it has now",
       "  almadia consume orders --offset -10 -n 10 --until-end -f '%%p/%%o %%k: %%v\\n'",
       "  almadia consume orders -O @-1h:now -p 0,3",
       "  almadia consume orders --decode                # Avro or Protobuf as JSON",
@@ -62,7 +63,7 @@ public final class ConsumeCommand extends ClientCommand {
       description =
           "start, end, 47, -100 (the last 100 of each partition; with -n, of the whole"
               + " topic), +5 (after the start), 47:99, :end, @-1h:now, @2026-09-01; the end is"
-              + " exclusive (default end)")
+              + " exclusive (default end; with --until-end, start)")
   private @Nullable String range;
 
   @Option(
@@ -92,7 +93,7 @@ public final class ConsumeCommand extends ClientCommand {
 
   @Option(
       names = "--until-end",
-      description = "Stop at the current end; use it with --offset or -g")
+      description = "Stop at the current end; without --offset or -g, begin at the start")
   private boolean untilEnd;
 
   @Option(
@@ -179,6 +180,7 @@ public final class ConsumeCommand extends ClientCommand {
   private Lines linesOf(AlmadiaClient client) {
     Lines lines = new Lines();
     lines.offerDecoder(message -> new BrokerDecoder(client.schemas(), message, console));
+    lines.offerPartitions(topic -> client.admin().getTopic(topic).getPartitions());
     return lines;
   }
 
@@ -190,6 +192,11 @@ public final class ConsumeCommand extends ClientCommand {
       if (printer.decodes()) {
         output.decodeWith(forMessage.apply(printer.message()));
       }
+    }
+
+    @Override
+    public void offerPartitions(ToIntFunction<String> ofTopic) {
+      printer.countPartitionsWith(ofTopic);
     }
 
     void end() {
@@ -240,7 +247,8 @@ public final class ConsumeCommand extends ClientCommand {
     if (topics.size() > 1) {
       throw CliException.usage("several topics need a group: almadia consume -g GROUP TOPIC...");
     }
-    OffsetRange asked = OffsetRange.parse(range == null ? "end" : range, Instant.now());
+    String unnamed = untilEnd ? "start" : "end";
+    OffsetRange asked = OffsetRange.parse(range == null ? unnamed : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {
       throw CliException.usage("--follow never ends; leave out --until-end and the range's end");
     }
@@ -259,10 +267,6 @@ public final class ConsumeCommand extends ClientCommand {
         ranges.runNewest(choices.skipsLost());
       } else {
         ranges.run(choices.skipsLost());
-      }
-      if (range == null && untilEnd) {
-        console.say(
-            "nothing was read, because consume starts at the end; add --offset start for all records, or --offset -10 -n 10 for the newest ten");
       }
       lines.end();
       return ExitCode.OK;

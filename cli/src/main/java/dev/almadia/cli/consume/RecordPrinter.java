@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import dev.almadia.client.KeyHash;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.ToIntFunction;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
@@ -45,6 +49,14 @@ final class RecordPrinter {
           "With --decode: how to read an ambiguous record, such as its Protobuf message; its error names the choices")
   private String message = "";
 
+  private @Nullable ToIntFunction<String> partitionsOf;
+  private final Map<String, Integer> partitionCounts = new HashMap<>();
+
+  /** Lets the JSON of a record say whether its key's hash does not explain its partition. */
+  void countPartitionsWith(ToIntFunction<String> ofTopic) {
+    partitionsOf = ofTopic;
+  }
+
   boolean decodes() {
     return decodes;
   }
@@ -65,12 +77,35 @@ final class RecordPrinter {
     return (topic, read, decoded) -> render(form, topic, read, decoded);
   }
 
-  private static byte[] render(
+  /**
+   * Adds the topic's number of partitions to a record that produce would place elsewhere. With it,
+   * produce keeps the partition if the numbers agree.
+   */
+  private void notePlacement(JsonObject json, String topic, ReadRecord read) {
+    ToIntFunction<String> counter = partitionsOf;
+    if (counter == null || !read.record().hasKey()) {
+      return;
+    }
+    // A record of a higher partition shows that the topic has grown.
+    int count =
+        partitionCounts.compute(
+            topic,
+            (_, known) ->
+                known != null && known > read.partition() ? known : counter.applyAsInt(topic));
+    if (KeyHash.partition(read.record().getKey(), count) != read.partition()) {
+      json.addProperty("partitions", count);
+    }
+  }
+
+  private byte[] render(
       GlobalOptions.Format form, String topic, ReadRecord read, DecodedRecord decoded) {
     var source =
         new RecordJson.Source(
             topic, read.partition(), read.offset(), read.appendTimeMs(), read.transactionId());
     JsonObject plain = RecordJson.of(source, read.record());
+    if (form != GlobalOptions.Format.table) {
+      notePlacement(plain, topic, read);
+    }
     boolean isPlain = !decoded.hasKey() && !decoded.hasValue();
     Supplier<String> line =
         () -> isPlain ? Json.compact(plain) : DecodedJson.line(plain, read.record(), decoded);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import java.util.function.ToIntFunction;
 import dev.almadia.client.ReadRecord;
 import java.util.function.Function;
 
@@ -18,6 +19,9 @@ interface RecordSink {
 
   /** Comes before the first record. The sink takes the decoder only if the user wants JSON. */
   void offerDecoder(Function<String, Decoder> forMessage);
+
+  /** Comes before the first record. The sink asks only if its output needs the number. */
+  void offerPartitions(ToIntFunction<String> ofTopic);
 
   /** Writes out what is buffered; false if nobody reads it any more. */
   boolean flush();

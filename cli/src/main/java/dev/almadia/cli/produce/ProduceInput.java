@@ -89,8 +89,8 @@ final class ProduceInput {
   @Option(
       names = "--keep-partitions",
       description =
-          "When the input is the output of consume: keep each record's partition"
-              + " (default: partition by key)")
+          "When the input is the output of consume: keep each record's partition, even if"
+              + " the topics' numbers of partitions differ (default: then partition by key)")
   private boolean keepPartitions;
 
   @Option(
@@ -287,7 +287,7 @@ final class ProduceInput {
       record = builder.build();
     }
     Integer named = item.partition() == null ? partition : item.partition();
-    Integer before = item.copiedFrom();
+    RecordInput.Origin before = item.copiedFrom();
     if (named == null && before != null) {
       named = copied(record, before, partitions, console);
     }
@@ -298,8 +298,9 @@ final class ProduceInput {
    * Keys belong to other partitions where there are more or fewer of them: with the old numbers new
    * records of a key would be elsewhere than its copied ones. Records without a key stay in order.
    */
-  private @Nullable Integer copied(Record record, int before, int partitions, Console console) {
-    if (keepPartitions) {
+  private @Nullable Integer copied(Record record, RecordInput.Origin origin, int partitions, Console console) {
+    int before = origin.partition();
+    if (keepPartitions || origin.partitions() == partitions) {
       return before;
     }
     if (!record.hasKey()) {
@@ -307,7 +308,7 @@ final class ProduceInput {
     }
     if (KeyHash.partition(record.getKey(), partitions) != before && moved++ == 0) {
       console.say(
-          "warning: keys are about to go to other partitions than they had, where updates and tombstones of their old producers may miss them; to restore a backup, load it into an empty topic with --keep-partitions");
+          "warning: keys are about to go to other partitions than they had, where updates and tombstones of their old producers may miss them; to restore a backup, load it into an empty topic with as many partitions, or add --keep-partitions");
     }
     return null;
   }

@@ -144,11 +144,10 @@ class ConsumeRangeTest {
   }
 
   @Test
-  void untilEndWithoutAStartSaysWhyItPrintsNothing() {
+  void aReadThatEndsAndNamesNoStartBeginsAtTheStart() {
     produceAt("10:00");
     Cli.Run run = cli.run("consume orders --until-end").succeeds();
-    assertThat(run.out()).isEmpty();
-    assertThat(run.err()).contains("add --offset start");
+    assertThat(run.out()).isNotEmpty().isEqualTo(cli.run("consume orders -O start:end").out());
   }
 
   @Test

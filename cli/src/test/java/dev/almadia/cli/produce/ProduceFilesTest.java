@@ -87,6 +87,21 @@ class ProduceFilesTest {
         .allMatch(line -> line.startsWith(partition(line.substring(2), 2) + " "));
   }
 
+  @Test
+  void aCopyKeepsThePartitionsOfAnotherHashIfTheNumbersAgree() {
+    for (String topic : List.of("foreign", "same")) {
+      run("", "topics", "create", topic, "--partitions", "3").succeeds();
+    }
+    run("a:1\nb:2\nc:3\nd:4\n", "produce", "foreign", "--key-separator", ":", "-p", "2").succeeds();
+    String copy = run("", "consume", "foreign", "--until-end").succeeds().out();
+
+    Cli.Run loaded = run(copy, "produce", "same", "--from-json");
+
+    assertThat(copy).contains("\"partitions\":3");
+    assertThat(loaded.succeeds().err()).doesNotContain("partition");
+    assertThat(consumed("same", "%p%k ")).isEqualTo("2a 2b 2c 2d ");
+  }
+
   private static int partition(String key, int partitions) {
     return KeyHash.partition(ByteString.copyFromUtf8(key), partitions);
   }

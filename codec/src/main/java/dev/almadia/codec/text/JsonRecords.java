@@ -43,6 +43,7 @@ public final class JsonRecords implements RecordInput {
           "recordId",
           "recordIdBase64",
           "partition",
+          "partitions",
           "topic",
           "offset",
           "transactionId",
@@ -238,6 +239,7 @@ public final class JsonRecords implements RecordInput {
     private final Part key = new Part();
     private final Part value = new Part();
     private @Nullable Integer partition;
+    private int partitions;
     private boolean isCopy;
 
     /** Returns null for the end line of an HTTP stream. */
@@ -270,8 +272,9 @@ public final class JsonRecords implements RecordInput {
       complete("key", key, seen.contains("keySchemaId"));
       complete("value", value, seen.contains("schemaId"));
       Integer named = isCopy ? null : partition;
+      Origin origin = isCopy && partition != null ? new Origin(partition, partitions) : null;
       // An object is whole with its last bracket, whatever follows.
-      return new Item(record.build(), named, isCopy ? partition : null, number, false);
+      return new Item(record.build(), named, origin, number, false);
     }
 
     private void complete(String field, Part part, boolean isDecoded) {
@@ -318,6 +321,7 @@ public final class JsonRecords implements RecordInput {
         case "headers" -> headers();
         case "timestamp" -> record.setTimestampMs(timestamp());
         case "partition" -> partition = integer(field);
+        case "partitions" -> partitions = integer(field);
         case "keySchemaId" -> key.origin.setSchemaId(integer(field));
         case "schemaId" -> value.origin.setSchemaId(integer(field));
         case "keyMessageName" -> key.origin.setMessageName(json.nextString());

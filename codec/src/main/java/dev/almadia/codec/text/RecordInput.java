@@ -9,10 +9,17 @@ import org.jspecify.annotations.Nullable;
 /** A source of the records in the user's input. One thread. */
 public interface RecordInput {
   /**
+   * The place of a copied record in its former topic.
+   *
+   * @param partitions how many that topic had; 0 if the input does not say
+   */
+  record Origin(int partition, int partitions) {}
+
+  /**
    * A record to produce.
    *
    * @param partition that the input names; null if none
-   * @param copiedFrom partition that it was read from, if {@code consume} wrote it; else null
+   * @param copiedFrom where it was read from, if {@code consume} wrote it; else null
    * @param number of its line; of several in one line the later ones count on, so that no two
    *     records have the same
    * @param isOpen whether the input ends within it: whoever writes it may not be done with it
@@ -20,7 +27,7 @@ public interface RecordInput {
   record Item(
       Record record,
       @Nullable Integer partition,
-      @Nullable Integer copiedFrom,
+      @Nullable Origin copiedFrom,
       long number,
       boolean isOpen) {
     /** Returns a copy with another record and partition. */
