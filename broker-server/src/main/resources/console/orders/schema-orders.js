@@ -25,7 +25,7 @@ export const SUBJECT_SETTINGS = [
     field: 'compatibilityPolicy',
     prefix: 'COMPATIBILITY_POLICY_',
     words: ['STRICT', 'LENIENT'],
-    help: 'For JSON Schema. LENIENT lets an open object gain and lose optional properties.',
+    help: 'LENIENT lets an open JSON object gain and lose optional properties, and Avro change a scale or a unit.',
   },
   {
     name: 'Mode',

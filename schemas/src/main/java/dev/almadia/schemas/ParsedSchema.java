@@ -58,7 +58,8 @@ public interface ParsedSchema {
    * Finds what keeps this schema from reading the records of another.
    *
    * @param writer has the same type
-   * @param isLenient whether open JSON objects may gain and lose optional properties
+   * @param isLenient whether open JSON objects may gain and lose optional properties, and Avro's
+   *     logical types may change their meaning
    */
   Comparison read(ParsedSchema writer, boolean isLenient);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import dev.almadia.client.AlmadiaException;
 import java.util.function.ToIntFunction;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
@@ -180,8 +181,20 @@ public final class ConsumeCommand extends ClientCommand {
   private Lines linesOf(AlmadiaClient client) {
     Lines lines = new Lines();
     lines.offerDecoder(message -> new BrokerDecoder(client.schemas(), message, console));
-    lines.offerPartitions(topic -> client.admin().getTopic(topic).getPartitions());
+    lines.offerPartitions(topic -> partitionsOf(client, topic));
     return lines;
+  }
+
+  /** Records can be read while the metadata has no leader, so a failure does not end the read. */
+  private int partitionsOf(AlmadiaClient client, String topic) {
+    try {
+      return client.admin().getTopic(topic).getPartitions();
+    } catch (AlmadiaException e) {
+      console.say(
+          ("almadia: warning: topic '" + topic + "' cannot be described (" + e.reason() + ")")
+              + "; to load this output, add --keep-partitions");
+      return 0;
+    }
   }
 
   private final class Lines implements RecordSink {

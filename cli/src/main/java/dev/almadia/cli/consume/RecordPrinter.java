@@ -52,7 +52,7 @@ final class RecordPrinter {
   private @Nullable ToIntFunction<String> partitionsOf;
   private final Map<String, Integer> partitionCounts = new HashMap<>();
 
-  /** Lets the JSON of a record say whether its key's hash does not explain its partition. */
+  /** The function gives a topic's number of partitions; 0 if that is unknown. */
   void countPartitionsWith(ToIntFunction<String> ofTopic) {
     partitionsOf = ofTopic;
   }
@@ -91,8 +91,8 @@ final class RecordPrinter {
         partitionCounts.compute(
             topic,
             (_, known) ->
-                known != null && known > read.partition() ? known : counter.applyAsInt(topic));
-    if (KeyHash.partition(read.record().getKey(), count) != read.partition()) {
+                known != null && (known == 0 || known > read.partition()) ? known : counter.applyAsInt(topic));
+    if (count > 0 && KeyHash.partition(read.record().getKey(), count) != read.partition()) {
       json.addProperty("partitions", count);
     }
   }

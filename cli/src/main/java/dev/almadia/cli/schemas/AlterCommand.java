@@ -57,7 +57,7 @@ final class AlterCommand extends RegistryCommand {
       paramLabel = "POLICY",
       completionCandidates = Words.Policies.class,
       description =
-          "For JSON Schema: STRICT, or LENIENT, which lets an open object gain and lose optional properties")
+          "STRICT, or LENIENT, which lets an open JSON object gain and lose optional properties, and Avro change a scale or a unit")
   private @Nullable String policy;
 
   @Option(

@@ -102,7 +102,7 @@ class ForwardedScanTest {
   @Test
   void inflatesIfNeededRecordIdsAreMissingOrDoNotFit() {
     for (ForwardedScan.Builder unusable :
-        List.of(scan(), ids(2), ids(-1), ids(1, 1), ids(0).clearIdDigests())) {
+        List.of(scan().clearIdsRead(), ids(2), ids(-1), ids(1, 1), ids(0).clearIdDigests())) {
       assertThat(forward(request().setTopic("ids").setScan(unusable))).isEqualTo(INFLATED);
     }
     assertThat(forward(request().setTopic("ids").setScan(ids(0, 1)))).isEqualTo(APPENDED);
@@ -124,11 +124,11 @@ class ForwardedScanTest {
   }
 
   private static ForwardedScan.Builder scan() {
-    return ForwardedScan.newBuilder().setFeatureLevel(FeatureLevels.NEWEST);
+    return ForwardedScan.newBuilder().setIdsRead(true).setFeatureLevel(FeatureLevels.NEWEST);
   }
 
   private static ForwardedScan.Builder ids(int... positions) {
-    ForwardedScan.Builder scan = scan().setIdsRead(true);
+    ForwardedScan.Builder scan = scan();
     for (int position : positions) {
       scan.addIdPositions(position).addIdDigests(position).addIdDigests(position);
     }
