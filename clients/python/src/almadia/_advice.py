@@ -45,7 +45,6 @@ ADVICE = {
     "CODEC_NOT_ALLOWED": "produce with the codec that the error names (--compression), or change the setting with `almadia topics alter`",
     "SIZE_MISMATCH": "set uncompressed_bytes to the size of the serialized RecordSet before compression",
     "RECORD_ID_TOO_LONG": "use shorter ids, such as a UUID or a hash of the long id",
-    "RECORD_IDS_OFF": "run 'almadia topics alter TOPIC --config dedup.window=default', or leave the id out",
     "RECORD_ID_LIMIT": "wait until the oldest ids leave the window (oldest_ms + window_ms), or spread the records over more partitions",
     "GROUP_NOT_FOUND": "see `almadia groups list`",
     "GROUP_NOT_EMPTY": "stop its consumers, or remove them with `almadia groups kick`; then try again",
@@ -91,5 +90,6 @@ ADVICE = {
     "MIRROR_SOURCE_UNAVAILABLE": "fix that cause, and repeat the command",
     "MIRROR_NOT_READY": "stop the source's producers, close the gaps that `almadia mirrors describe` lists, and try again; --force promotes without what is missing",
     "FILE_ACCESS_DENIED": "give the data directory to the broker's user with 'chown -R', and repeat the command",
-    "DELETES_MISSED": "run one of the two commands in the message, and empty the table first if you start again"
+    "DELETES_MISSED": "run one of the two commands in the message, and empty the table first if you start again",
+    "RECORD_IDS_OFF": "run `almadia topics alter TOPIC --config dedup.window=default`, or leave the id out"
 }

@@ -93,30 +93,34 @@ class FetchedPartition(_message.Message):
     def __init__(self, index: _Optional[int] = ..., response: _Optional[_Union[FetchResponse, _Mapping]] = ..., failure: _Optional[_Union[_record_pb2.Failure, _Mapping]] = ...) -> None: ...
 
 class GetLatestRequest(_message.Message):
-    __slots__ = ["key", "partition", "topic"]
+    __slots__ = ["hashed_only", "key", "partition", "topic"]
+    HASHED_ONLY_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    hashed_only: bool
     key: bytes
     partition: int
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., key: _Optional[bytes] = ..., partition: _Optional[int] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., key: _Optional[bytes] = ..., partition: _Optional[int] = ..., hashed_only: bool = ...) -> None: ...
 
 class GetLatestResponse(_message.Message):
-    __slots__ = ["append_time_ms", "lost_records", "offset", "partition", "record", "transaction_id"]
+    __slots__ = ["append_time_ms", "deleted", "lost_records", "offset", "partition", "record", "transaction_id"]
     APPEND_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    DELETED_FIELD_NUMBER: _ClassVar[int]
     LOST_RECORDS_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     RECORD_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_ID_FIELD_NUMBER: _ClassVar[int]
     append_time_ms: int
+    deleted: bool
     lost_records: int
     offset: int
     partition: int
     record: _record_pb2.Record
     transaction_id: str
-    def __init__(self, partition: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., transaction_id: _Optional[str] = ..., lost_records: _Optional[int] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., transaction_id: _Optional[str] = ..., lost_records: _Optional[int] = ..., deleted: bool = ...) -> None: ...
 
 class PartitionFetch(_message.Message):
     __slots__ = ["max_bytes", "offset", "partition", "topic", "topic_id"]

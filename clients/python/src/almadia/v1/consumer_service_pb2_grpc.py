@@ -107,7 +107,9 @@ class ConsumerServiceServicer(object):
 
     def GetLatest(self, request, context):
         """Reads the newest record of a key in a compacted topic (NOT_COMPACTED). It is linearizable: it
-        sees every write that was acknowledged before the call. Needs the feature "segments".
+        sees every write that was acknowledged before the call. Needs the feature "segments". From the
+        feature "key-search" on, it asks all partitions, and fails unless all answer. The record or
+        tombstone with the latest append time wins.
 
         Access: TOPIC_READ on topic
         Access: nothing on key

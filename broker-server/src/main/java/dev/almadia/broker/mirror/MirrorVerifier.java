@@ -15,7 +15,6 @@ import dev.almadia.broker.mirror.core.SourcePartition;
 import dev.almadia.broker.mirror.core.SourceTopic;
 import dev.almadia.broker.partition.core.mirror.Fetched;
 import dev.almadia.broker.partition.core.mirror.SourceRange;
-import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import dev.almadia.client.AlmadiaException;
-import java.util.function.ToIntFunction;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.ExitCode;
@@ -10,6 +8,7 @@ import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Subscription;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -91,7 +91,10 @@ public final class GetCommand extends ClientCommand {
       throw CliException.usage("--key-message needs --encode-key");
     }
     GetLatestRequest.Builder request =
-        GetLatestRequest.newBuilder().setTopic(topic).setKey(keyBytes()).setHashedOnly(isHashedOnly);
+        GetLatestRequest.newBuilder()
+            .setTopic(topic)
+            .setKey(keyBytes())
+            .setHashedOnly(isHashedOnly);
     if (partition != null) {
       if (isHashedOnly) {
         throw CliException.usage("--partition and --hashed-only exclude each other");

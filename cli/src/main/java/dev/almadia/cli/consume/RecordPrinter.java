@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import dev.almadia.client.KeyHash;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.function.ToIntFunction;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
@@ -13,6 +9,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Yaml;
+import dev.almadia.client.KeyHash;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
@@ -20,9 +17,12 @@ import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -91,7 +91,9 @@ final class RecordPrinter {
         partitionCounts.compute(
             topic,
             (_, known) ->
-                known != null && (known == 0 || known > read.partition()) ? known : counter.applyAsInt(topic));
+                known != null && (known == 0 || known > read.partition())
+                    ? known
+                    : counter.applyAsInt(topic));
     if (count > 0 && KeyHash.partition(read.record().getKey(), count) != read.partition()) {
       json.addProperty("partitions", count);
     }

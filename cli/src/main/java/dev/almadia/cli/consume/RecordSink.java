@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import java.util.function.ToIntFunction;
 import dev.almadia.client.ReadRecord;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 
 /** Receives the records that {@code consume} reads. One thread. */
 interface RecordSink {

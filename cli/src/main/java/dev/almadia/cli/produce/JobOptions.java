@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
-import java.util.function.BooleanSupplier;
-import dev.almadia.cli.topics.DedupWindow;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.text.Units;
+import dev.almadia.cli.topics.DedupWindow;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Header;
@@ -15,6 +14,7 @@ import dev.almadia.v1.Topic;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

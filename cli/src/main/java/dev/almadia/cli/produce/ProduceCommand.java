@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
-import dev.almadia.cli.topics.DedupWindow;
 import com.google.gson.JsonObject;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
@@ -12,6 +11,7 @@ import dev.almadia.cli.common.Progress;
 import dev.almadia.cli.common.UsedTopics;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.cli.topics.DedupWindow;
 import dev.almadia.cli.topics.TopicConfigs;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;

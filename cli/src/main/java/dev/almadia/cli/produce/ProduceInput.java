@@ -298,7 +298,8 @@ final class ProduceInput {
    * Keys belong to other partitions where there are more or fewer of them: with the old numbers new
    * records of a key would be elsewhere than its copied ones. Records without a key stay in order.
    */
-  private @Nullable Integer copied(Record record, RecordInput.Origin origin, int partitions, Console console) {
+  private @Nullable Integer copied(
+      Record record, RecordInput.Origin origin, int partitions, Console console) {
     int before = origin.partition();
     if (keepPartitions || origin.partitions() == partitions) {
       return before;

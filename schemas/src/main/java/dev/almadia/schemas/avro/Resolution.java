@@ -320,7 +320,8 @@ final class Resolution {
     if (read.equals(written)) {
       return;
     }
-    Supplier<String> text = () -> "the writer stores " + written + ", the reader takes it as " + read;
+    Supplier<String> text =
+        () -> "the writer stores " + written + ", the reader takes it as " + read;
     if (isLenient) {
       pair.findings.add(new Finding(path, false, text));
     } else {

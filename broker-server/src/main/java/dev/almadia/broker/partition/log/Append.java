@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
-import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
+import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.v1.ErrorReason;
 
 /**

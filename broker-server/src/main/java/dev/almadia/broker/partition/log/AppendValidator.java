@@ -14,7 +14,6 @@ import dev.almadia.broker.partition.core.producer.ProducerWrite;
 import dev.almadia.broker.partition.core.producer.Verdict;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordIds;
-import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.IdVerdict;
 import dev.almadia.broker.partition.core.recordid.Originals;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
@@ -271,7 +270,8 @@ final class AppendValidator {
 
   private PartitionRecordIds.Limits idLimits(Proposal.Place at) {
     IdWindows.Window window = limits.window();
-    return new PartitionRecordIds.Limits(window.setting(), at.nowMs(), window.agingMs(), idsMax, window.isElastic());
+    return new PartitionRecordIds.Limits(
+        window.setting(), at.nowMs(), window.agingMs(), idsMax, window.isElastic());
   }
 
   private ByteSlice appendIds(Proposal.Place at) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.log;
 
-import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerError;
@@ -12,10 +11,10 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.producer.EvictionPlan;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.PartitionProducers;
-import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
@@ -235,7 +234,8 @@ public final class PartitionMemory {
       liftKafkaLimit();
       recordOwners();
       expireKafkaProducers();
-      if (broker.nanoTime() - lastEvictionNanos >= pauseNanos && (needsEviction() || exceedsShareOfIds(topic))) {
+      if (broker.nanoTime() - lastEvictionNanos >= pauseNanos
+          && (needsEviction() || exceedsShareOfIds(topic))) {
         lastEvictionNanos = broker.nanoTime();
         proposeAlone((place, machine) -> draftEviction(topic, place, machine));
       }

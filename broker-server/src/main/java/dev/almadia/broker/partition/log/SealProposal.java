@@ -7,7 +7,6 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.ProducerState;
 import dev.almadia.broker.partition.core.record.RecordIds;
-import dev.almadia.broker.partition.core.recordid.DedupSetting;
 import dev.almadia.broker.partition.core.recordid.IdVerdict;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds;
 import dev.almadia.internal.v1.PartitionControl;

@@ -212,7 +212,10 @@ final class TransactionProposal<R> implements PartitionProposal {
     PartitionRecordIds.Limits limits =
         known == null
             ? new PartitionRecordIds.Limits(
-                DedupSetting.NEVER, timeMs, shared.recordIdAgingMillis(0), shared.limits.recordIdsMax())
+                DedupSetting.NEVER,
+                timeMs,
+                shared.recordIdAgingMillis(0),
+                shared.limits.recordIdsMax())
             : shared.idWindows.of(known.topic()).at(timeMs);
     RecordIdStamp stamp = index.stamp(batch.ids(), limits);
     if (stamp == null) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.record.KeySplitter;
 import dev.almadia.broker.partition.core.record.Murmur2;
@@ -171,7 +171,8 @@ public final class BatchRouter {
   private static List<BatchParts.Part> partsOf(
       ProducedBatch batch, @Nullable Integer named, int count, int keyless) {
     return named == null
-        ? BatchParts.of(batch, KeySplitter.split(batch.plainRecords(), batch.count(), count, keyless))
+        ? BatchParts.of(
+            batch, KeySplitter.split(batch.plainRecords(), batch.count(), count, keyless))
         : BatchParts.whole(batch, named);
   }
 
@@ -304,8 +305,7 @@ public final class BatchRouter {
                 ? Decision.refuse(TopicDedup.idsOff(request.topic(), batch.ids().position(0)))
                 : Decision.accept(step.apply(batch));
     new BatchChecker<>(() -> broker.readPool().of(call.caller()), request, ifObeyed)
-        .run(
-            leaders.budget(call.deadline()), checked -> next.accept(checked.then(done -> done)));
+        .run(leaders.budget(call.deadline()), checked -> next.accept(checked.then(done -> done)));
   }
 
   /**

@@ -2,7 +2,6 @@
 package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
-import dev.almadia.broker.partition.core.record.BatchChecks;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.record.RecordSetScanner.Scan;
@@ -10,7 +9,6 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.ForwardedScan;
 import dev.almadia.internal.v1.OpaqueProduceRequest;
-import dev.almadia.v1.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.transport.core.Hop;
 import java.util.Set;
@@ -13,7 +13,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns once per topic of record ids that remove no duplicates until an upgrade is finished. Any thread. */
+/**
+ * Warns once per topic of record ids that remove no duplicates until an upgrade is finished. Any
+ * thread.
+ */
 final class IgnoredIdsLog {
   private static final Logger LOG = LoggerFactory.getLogger(IgnoredIdsLog.class);
 

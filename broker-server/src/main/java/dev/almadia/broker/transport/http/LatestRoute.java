@@ -72,7 +72,10 @@ final class LatestRoute {
   }
 
   private static void respond(
-      Exchange exchange, GetLatestRequest wanted, GetLatestResponse found, RecordDecoding decoding) {
+      Exchange exchange,
+      GetLatestRequest wanted,
+      GetLatestResponse found,
+      RecordDecoding decoding) {
     String topic = wanted.getTopic();
     if (found.getLostRecords() > 0) {
       exchange.headers().set("almadia-lost-records", found.getLostRecords());

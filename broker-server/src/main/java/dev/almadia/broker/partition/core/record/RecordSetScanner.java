@@ -92,10 +92,7 @@ public final class RecordSetScanner {
    */
   record Rules(boolean readsIds, int recordBytesMax, boolean needsKeys) {
     static Rules of(TopicConfig config) {
-      return new Rules(
-          true,
-          TopicConfigs.recordBytesMax(config),
-          TopicCompaction.isOn(config));
+      return new Rules(true, TopicConfigs.recordBytesMax(config), TopicCompaction.isOn(config));
     }
   }
 

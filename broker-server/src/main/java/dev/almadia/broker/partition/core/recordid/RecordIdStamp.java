@@ -48,7 +48,7 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs,
             .setWindowMs(setting.windowMs())
             .setRevision(setting.revision())
             .setSkippedMs(skippedMs)
-.setKeptMax(keptMax);
+            .setKeptMax(keptMax);
     if (ids.size() > 0) {
       byte[] bytes = new byte[DIGEST_BYTES * ids.size()];
       ByteBuffer digests = ByteBuffer.wrap(bytes);
@@ -84,7 +84,7 @@ public record RecordIdStamp(DedupSetting setting, RecordIds ids, long skippedMs,
           new DedupSetting(stamp.getRevision(), stamp.getWindowMs()),
           idsOf(stamp),
           stamp.getSkippedMs(),
-stamp.getKeptMax());
+          stamp.getKeptMax());
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
       throw new IllegalStateException("no stamp of record ids: " + e.getMessage(), e);
     }

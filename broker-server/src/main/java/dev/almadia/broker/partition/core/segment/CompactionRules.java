@@ -158,7 +158,9 @@ public record CompactionRules(
             || covered.stream()
                 .anyMatch(segment -> PassPlan.hasTombstoneBefore(segment, overdueBefore));
     long expiredBefore = markedBefore(list, expiredMs);
-    return isDue ? new PassPlan(covered, isThorough, expiredBefore, keepsTombstones, sinceMs, true) : null;
+    return isDue
+        ? new PassPlan(covered, isThorough, expiredBefore, keepsTombstones, sinceMs, true)
+        : null;
   }
 
   /**
@@ -189,7 +191,13 @@ public record CompactionRules(
         isWorthAPass(freshBytes, ageMs, restBytes - freshBytes, now) || ageMs >= maxAgeMs;
     long expiredBefore = Math.min(whole.expiredBefore(), lost.getFirstOffset());
     return isDue
-        ? new PassPlan(rest, whole.isThorough(), expiredBefore, keepsTombstones, whole.supersededSinceMs(), false)
+        ? new PassPlan(
+            rest,
+            whole.isThorough(),
+            expiredBefore,
+            keepsTombstones,
+            whole.supersededSinceMs(),
+            false)
         : null;
   }
 

@@ -3,7 +3,6 @@ package dev.almadia.broker.partition.core.recordid;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.IntStream;
 import com.google.common.hash.Hashing;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.partition.core.recordid.PartitionRecordIds.Batch;
@@ -15,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

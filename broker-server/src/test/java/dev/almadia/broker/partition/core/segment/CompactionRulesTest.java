@@ -49,7 +49,8 @@ class CompactionRulesTest {
 
     assertThat(CompactionRules.of(topic, LIMITS))
         .isEqualTo(
-            new CompactionRules(5, 5, 3, false, 7, ratio == null ? DIRTY_RATIO_DEFAULT : ratio, LIMITS));
+            new CompactionRules(
+                5, 5, 3, false, 7, ratio == null ? DIRTY_RATIO_DEFAULT : ratio, LIMITS));
   }
 
   @ParameterizedTest
@@ -297,7 +298,8 @@ class CompactionRulesTest {
   }
 
   private static CompactionRules rules(long minAgeMs, long intervalMs, double dirtyRatio) {
-    return new CompactionRules(minAgeMs, MAX_AGE_MS, DELETES_MS, false, intervalMs, dirtyRatio, LIMITS);
+    return new CompactionRules(
+        minAgeMs, MAX_AGE_MS, DELETES_MS, false, intervalMs, dirtyRatio, LIMITS);
   }
 
   /** A moment at which the log has some bytes behind the list. */

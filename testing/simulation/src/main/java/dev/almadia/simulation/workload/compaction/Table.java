@@ -227,13 +227,10 @@ final class Table {
                       .anyMatch(state ->
                           !state.record().hasValue()
                               || (isFound && state.appendTimeMs() <= response.getAppendTimeMs()));
+          String answer = isFound ? response.getPartition() + "/" + response.getOffset() : "none";
           return isRight
               ? null
-              : "'%s' was at %d, and the answer is %s"
-                  .formatted(
-                      key.toStringUtf8(),
-                      known,
-                      isFound ? response.getPartition() + "/" + response.getOffset() : "none");
+              : "'" + key.toStringUtf8() + "' was at " + known + ", and the answer is " + answer;
         });
   }
 
