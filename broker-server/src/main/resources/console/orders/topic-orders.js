@@ -9,7 +9,17 @@ import { parsePairs, parseWhole } from '../lib/units.js';
 import { queuesOf } from '../queues/trouble.js';
 import { muted, notice } from '../ui/layout.js';
 import { planTable } from './order.js';
-import { COMPACTION, isCompacted, RETENTION_TIME, settingField, settingsOf, settingText, settingValue, TOPIC_SETTINGS, windowSources } from './topic-config.js';
+import {
+  COMPACTION,
+  isCompacted,
+  RETENTION_TIME,
+  settingField,
+  settingsOf,
+  settingText,
+  settingValue,
+  TOPIC_SETTINGS,
+  windowSources,
+} from './topic-config.js';
 
 const QUEUE_PAGES_MAX = 20;
 
@@ -106,7 +116,12 @@ export function changeSetting(described, setting) {
       const changed = settings.filter((each) => values[each.key] !== settingText(each, config));
       const update = Object.fromEntries(changed.map((each) => [each.field, settingValue(each, values[each.key])]));
       return planUpdate(
-        { topic: { topic, config: update }, updateMask: changed.map(({ field }) => `config.${field}`).join(), etag, sources: windowSources(values['dedup.window']) },
+        {
+          topic: { topic, config: update },
+          updateMask: changed.map(({ field }) => `config.${field}`).join(),
+          etag,
+          sources: windowSources(values['dedup.window']),
+        },
         changed.map((each) => `Changes ${each.key} from ${settingText(each, config)} to ${values[each.key]}.`).join(' '),
         { config: changed.map(({ key }) => `${key}=${values[key]}`) },
       );
