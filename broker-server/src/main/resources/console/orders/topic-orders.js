@@ -98,7 +98,7 @@ async function planUpdate(request, effect, options) {
 }
 
 /**
- * @param {Api.Topic} topic
+ * @param {Api.Topic} described
  * @param {TopicSetting} setting
  * @returns {Order}
  */
