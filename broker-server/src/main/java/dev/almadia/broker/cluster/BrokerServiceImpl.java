@@ -78,7 +78,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
   private final SegmentJobs segments;
   private final StoreMarking marking;
 
-  BrokerServiceImpl(ControlParts parts, SegmentJobs segments) {
+  BrokerServiceImpl(ControlParts parts, SegmentJobs segments, RetentionImpacts impacts) {
     this.segments = segments;
     this.marking = new StoreMarking(parts);
     this.context = parts.context();
@@ -96,8 +96,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.records = new RecoveryRecords(parts);
     this.coordinators = new CoordinatorTopic(parts);
     this.impacts =
-        new RetentionImpacts(
-            parts.context(), parts.router(), parts.forwarder(), parts.partitions());
+        impacts;
     this.joinRequests = new JoinRequests(parts);
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.v1.ClusterServiceGrpc;
 import io.grpc.BindableService;
@@ -51,8 +52,8 @@ public final class ControlServices {
   }
 
   /** For brokers: internal port only. */
-  public static BindableService forBrokers(ControlParts parts, SegmentJobs segments) {
-    return new BrokerServiceImpl(parts, segments);
+  public static BindableService forBrokers(ControlParts parts, SegmentJobs segments, RetentionImpacts impacts) {
+    return new BrokerServiceImpl(parts, segments, impacts);
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.cluster.core.health.AdvisoryRules;
 import dev.almadia.broker.cluster.core.health.ConfigRules;
@@ -177,7 +178,7 @@ final class HealthQueries {
     return Async.watched(listQueues(listed, "", CallContext.detached(Caller.SYSTEM, limited)))
         .handle((done, thrown) -> {
           limited.close();
-          return QueueRules.apply(listed, image.queueGroups().size(), context.wallMillis());
+          return QueueRules.apply(listed, image.queueGroups().size(), name -> Optional.ofNullable(image.topic(name)).filter(BuiltInRetention::isOf).isPresent(), context.wallMillis());
         });
   }
 

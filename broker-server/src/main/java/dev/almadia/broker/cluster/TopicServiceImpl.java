@@ -103,7 +103,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final SubjectBindings bindings;
   private final TopicDefaultsCalls defaults;
 
-  public TopicServiceImpl(ControlParts parts, CompactionCalls compaction, BackupCalls backup) {
+  public TopicServiceImpl(ControlParts parts, CompactionCalls compaction, BackupCalls backup, RetentionImpacts impacts) {
     this.restores = new TopicRestores(parts);
     this.marking = new StoreMarking(parts);
     this.backup = backup;
@@ -118,8 +118,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     this.trims =
         new PartitionTrims(parts.context(), parts.router(), parts.forwarder(), parts.partitions());
     this.impacts =
-        new RetentionImpacts(
-            parts.context(), parts.router(), parts.forwarder(), parts.partitions());
+        impacts;
     this.sums = new TopicSums(parts);
     this.topics = new TopicLookup(context);
   }
@@ -293,7 +292,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     return topic == null
         ? CompletableFuture.completedFuture(planned)
         : impacts
-            .of(topic, planned.getTopic().getConfig())
+            .of(topic, planned.getTopic())
             .thenApply(impact -> planned.toBuilder().setRetentionImpact(impact).build());
   }
 

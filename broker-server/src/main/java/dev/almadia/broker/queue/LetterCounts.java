@@ -52,16 +52,30 @@ final class LetterCounts {
   private static final int GROUP_WEIGHT_MAX = 20_000;
   private static final int WEIGHT_MAX = 100_000;
 
-  /** The letters by original topic, in offsets of which none is done. */
-  private record Block(long from, long to, Map<String, Long> letters, long cost) {
+  /**
+   * Letters that were not redriven.
+   *
+   * @param byTopic their numbers, for each topic that the group has
+   * @param oldestMs the append time of the oldest one, of whichever topic
+   */
+  record Pending(Map<String, Long> byTopic, long oldestMs) {
+    static final Pending NONE = new Pending(Map.of(), Long.MAX_VALUE);
+
+    Pending plus(Pending other) {
+      Map<String, Long> sum = new HashMap<>(byTopic);
+      other.byTopic.forEach((topic, count) -> sum.merge(topic, count, Long::sum));
+      return new Pending(sum, Math.min(oldestMs, other.oldestMs));
+    }
+  }
+
+  /** The letters in offsets of which none is done. */
+  private record Block(long from, long to, Pending letters, long cost) {
     Block plus(Block next) {
-      Map<String, Long> sum = new HashMap<>(letters);
-      next.letters.forEach((topic, count) -> sum.merge(topic, count, Long::sum));
-      return new Block(from, next.to, sum, cost + next.cost);
+      return new Block(from, next.to, letters.plus(next.letters), cost + next.cost);
     }
 
     int weight() {
-      return Math.max(1, letters.size());
+      return Math.max(1, letters.byTopic.size());
     }
   }
 
@@ -79,9 +93,9 @@ final class LetterCounts {
   }
 
   /** The counts by topic; refused if they are not known in time. The future never fails. */
-  CompletableFuture<Decision<Map<String, Long>>> count(StoredQueueGroup group) {
-    if (group.getConfig().getDeadLetterTopic().isEmpty() || group.getQueuesCount() == 0) {
-      return CompletableFuture.completedFuture(Decision.accept(Map.of()));
+  CompletableFuture<Decision<Pending>> count(StoredQueueGroup group) {
+    if (group.getConfig().getDeadLetterTopic().isEmpty()) {
+      return CompletableFuture.completedFuture(Decision.accept(Pending.NONE));
     }
     return Async.waitAtMost(
         broker, counterOf(group.getGroup()).ask(group), WAIT_MS, Decision.refuse(tooMuch()));
@@ -112,7 +126,7 @@ final class LetterCounts {
 
     // Guarded by this.
     private CompletableFuture<?> last = CompletableFuture.completedFuture(Ok.OK);
-    private @Nullable CompletableFuture<Decision<Map<String, Long>>> next;
+    private @Nullable CompletableFuture<Decision<Pending>> next;
     private StoredQueueGroup newest = StoredQueueGroup.getDefaultInstance();
 
     // Only the running count uses these.
@@ -123,8 +137,8 @@ final class LetterCounts {
     private long cost;
     private boolean isLong;
 
-    CompletableFuture<Decision<Map<String, Long>>> ask(StoredQueueGroup group) {
-      CompletableFuture<Decision<Map<String, Long>>> answer = new CompletableFuture<>();
+    CompletableFuture<Decision<Pending>> ask(StoredQueueGroup group) {
+      CompletableFuture<Decision<Pending>> answer = new CompletableFuture<>();
       CompletableFuture<?> before;
       synchronized (this) {
         newest = group;
@@ -153,7 +167,7 @@ final class LetterCounts {
       return newest;
     }
 
-    private CompletableFuture<Map<String, Long>> run(StoredQueueGroup group) {
+    private CompletableFuture<Pending> run(StoredQueueGroup group) {
       cost = 0;
       return store
           .open(group.getGroup(), group.getConfig().getDeadLetterTopic())
@@ -188,7 +202,7 @@ final class LetterCounts {
     }
 
     /** Reads the offsets that are not done and that no block covers. */
-    private CompletableFuture<Map<String, Long>> readOn(
+    private CompletableFuture<Pending> readOn(
         LetterStore.Log log, List<RedriveCursor> cursors, LetterWalk walk) {
       while (walk.maybeFindOpen(cursors)) {
         TreeMap<Long, Block> known = blocks.computeIfAbsent(walk.partition(), p -> new TreeMap<>());
@@ -213,11 +227,11 @@ final class LetterCounts {
               return readOn(log, cursors, walk);
             });
       }
-      Map<String, Long> sum = new HashMap<>();
-      blocks.values().stream()
-          .flatMap(known -> known.values().stream())
-          .forEach(block -> block.letters.forEach((topic, n) -> sum.merge(topic, n, Long::sum)));
-      return CompletableFuture.completedFuture(sum);
+      return CompletableFuture.completedFuture(
+          blocks.values().stream()
+              .flatMap(known -> known.values().stream())
+              .map(Block::letters)
+              .reduce(Pending.NONE, Pending::plus));
     }
 
     private void add(NavigableMap<Long, Block> known, LetterStore.Stretch stretch) {
@@ -225,10 +239,11 @@ final class LetterCounts {
           new Block(
               stretch.from(),
               stretch.to(),
-              stretch.letters().stream()
+              new Pending(stretch.letters().stream()
                   .map(DeadLetter::getTopic)
                   .filter(topics::contains)
                   .collect(Collectors.groupingBy(topic -> topic, Collectors.counting())),
+                  stretch.letters().stream().mapToLong(DeadLetter::getAppendTimeMs).reduce(Long.MAX_VALUE, Math::min)),
               Math.max(stretch.bytes(), (stretch.to() - stretch.from()) * OFFSET_COST));
       cost += Math.max(READ_COST, block.cost);
       Map.Entry<Long, Block> before = known.lowerEntry(block.from);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
+import dev.almadia.broker.partition.log.RedriveFence;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -197,17 +198,25 @@ final class LocalLanes {
                               offset, same -> finder.apply(same).map(Leasing::keyOf)));
                   return keys;
                 }))
-        .thenCompose(read ->
-            lane.inStep(step -> {
-              RedriveResponse.Builder answer = RedriveResponse.newBuilder();
-              for (long offset : offsets) {
-                answer.addOutcomes(
-                    read.getOrDefault(offset, Optional.empty())
-                        .map(key -> step.redrive(offset, key))
-                        .orElse(RedriveOutcome.REDRIVE_OUTCOME_GONE));
-              }
-              return answer.build();
-            }));
+        .thenCompose(read -> reopen(lane, offsets, read));
+  }
+
+  private static CompletableFuture<RedriveResponse> reopen(
+      QueueLane lane, List<Long> offsets, Map<Long, Optional<Integer>> keys) {
+    RedriveFence fence = lane.partition.queues().fence();
+    long trimmedBefore = fence.beginRedrive();
+    return lane.inStep(step -> {
+          RedriveResponse.Builder answer = RedriveResponse.newBuilder();
+          for (long offset : offsets) {
+            answer.addOutcomes(
+                keys.getOrDefault(offset, Optional.empty())
+                    .filter(_ -> offset >= trimmedBefore)
+                    .map(key -> step.redrive(offset, key))
+                    .orElse(RedriveOutcome.REDRIVE_OUTCOME_GONE));
+          }
+          return answer.build();
+        })
+        .whenComplete((_, _) -> fence.endRedrive());
   }
 
   CompletableFuture<ReportLanesResponse> report(ReportLanesRequest request) {

@@ -140,6 +140,10 @@ final class QueueReports {
             counted,
             (done, counts) -> {
               for (int i = 0; i < groups.size(); i++) {
+                if (!counts.get(i).isRefused()) {
+                  long ageMs = broker.wallMillis() - counts.get(i).value().oldestMs();
+                  groups.get(i).setOldestDeadLetterAgeMs(Math.max(0, ageMs));
+                }
                 for (QueueInfo.Builder info : groups.get(i).getQueuesBuilderList()) {
                   if (groups.get(i).getConfig().getDeadLetterTopic().equals(TopicNames.HIDDEN)) {
                     hideTarget(info.getStatsBuilder());
@@ -148,7 +152,7 @@ final class QueueReports {
                         .forEach(one -> hideTarget(one.getStatsBuilder()));
                   }
                   if (!counts.get(i).isRefused()) {
-                    info.setDeadLetters(counts.get(i).value().getOrDefault(info.getTopic(), 0L));
+                    info.setDeadLetters(counts.get(i).value().byTopic().getOrDefault(info.getTopic(), 0L));
                   }
                 }
               }

@@ -51,7 +51,7 @@ public final class QueueServices implements KafkaQueueCalls {
   private static final long OFFSETS_MS = 1_000;
 
   private final Leaders leaders;
-  private final LocalPartitions partitions;
+  private final NeededRecords holds;
   private final QueueLanes lanes;
   private final LocalLanes local;
   private final LaneCalls calls;
@@ -71,7 +71,6 @@ public final class QueueServices implements KafkaQueueCalls {
       TransactionServices transactions,
       GroupCalls groups) {
     this.leaders = reads.leaders();
-    this.partitions = parts.partitions();
     BrokerContext broker = leaders.broker();
     lanes = new QueueLanes(broker, parts.partitions(), transactions);
     lookup = new QueueLookup(broker);
@@ -82,6 +81,7 @@ public final class QueueServices implements KafkaQueueCalls {
     settling = new SettleHandler(leaders, calls, lookup, transactions.calls());
     receiving = new ReceiveHandler(leaders, calls, lookup, settling);
     LetterStore store = new LetterStore(reads, positions, groups);
+    holds = new NeededRecords(broker, parts.partitions(), store);
     letters = new LetterHandler(leaders, lookup, store, this::redrive);
     reports = new QueueReports(broker, calls, lookup, new LetterCounts(broker, store));
     lanes.start();
@@ -144,19 +144,9 @@ public final class QueueServices implements KafkaQueueCalls {
     return reports.list(request, call);
   }
 
-  /**
-   * The oldest unfinished offset of a queue group in a local partition; empty if it has no queue
-   * there.
-   */
-  public OptionalLong oldestOffset(String group, MetadataImage.PartitionOfTopic placed) {
-    long raftGroupId = placed.partition().raftGroupId();
-    QueueImage queue = QueueImage.find(leaders.broker().image(), group, raftGroupId);
-    if (queue == null) {
-      return OptionalLong.empty();
-    }
-    QueueStart start = queue.start(placed.partition().partition());
-    QueueState applied = partitions.get(raftGroupId).queues().applied().get(start.getId());
-    return OptionalLong.of(applied == null ? start.getOffset() : applied.oldestOffset());
+  /** What retention has to spare. */
+  public NeededRecords holds() {
+    return holds;
   }
 
   /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.coordinator.GroupCalls;
+import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.backup.BackupServices;
 import dev.almadia.broker.cluster.BatchLosses;
 import dev.almadia.broker.cluster.CatchUpCheck;
@@ -111,11 +113,10 @@ public final class BrokerServices implements AutoCloseable {
     consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());
     queues =
         new QueueServices(data.reads(), parts, data.offsetLookup(), transactions, groups.calls());
-    GroupHolds holds =
-        new GroupHolds(name -> groups.calls().read(name, null), running::nanoTime)
-            .withQueues(queues::oldestOffset);
-    retention = new RetentionLoop(running, running.partitions(), holds);
+    GroupHolds holds = groupHolds(running, groups.calls(), queues);
+    retention = new RetentionLoop(running, running.partitions(), holds, queues.holds());
     retention.start();
+    RetentionImpacts impacts = retentionImpacts(parts, queues);
     segments = startSegments(config, running, leaders, holds);
     startScrub(config.scrub(), running);
     CompactionCalls compaction = new CompactionCalls(leaders, segments);
@@ -129,7 +130,7 @@ public final class BrokerServices implements AutoCloseable {
         .loneReplicas()
         .rewindWith(views ->
             lastEntries.endsOfHeld(views).thenCompose(ends -> rewinds.rewind(ends, false)));
-    TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup);
+    TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup, impacts);
     BatchLosses losses = new BatchLosses(parts, segments.losses());
     open.add(topics.bindService());
     open.add(
@@ -165,7 +166,7 @@ public final class BrokerServices implements AutoCloseable {
     internal.addAll(data.forBrokers());
     internal.add(compaction.search().forBrokers());
     internal.add(groups.forBrokers().bindService());
-    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts, segments)));
+    internal.add(PeerIdentity.around(ControlServices.forBrokers(parts, segments, impacts)));
     for (BindableService service : running.links().services()) {
       internal.add(PeerIdentity.around(service));
     }
@@ -187,6 +188,16 @@ public final class BrokerServices implements AutoCloseable {
     int partitions = config.limits().autoCreatePartitions();
     FirstUse firstUse = new FirstUse(running, name -> topics.createAtFirstUse(name, partitions));
     return service -> partitions == 0 ? service : ServerInterceptors.intercept(service, firstUse);
+  }
+
+  private static GroupHolds groupHolds(RunningBroker running, GroupCalls groups, QueueServices queues) {
+    return new GroupHolds(name -> groups.read(name, null), running::nanoTime)
+        .withQueues(queues.holds()::firstUnfinishedOf);
+  }
+
+  private static RetentionImpacts retentionImpacts(ControlParts parts, QueueServices queues) {
+    return new RetentionImpacts(
+        parts.context(), parts.router(), parts.forwarder(), parts.partitions(), queues.holds());
   }
 
   private static SegmentJobs startSegments(

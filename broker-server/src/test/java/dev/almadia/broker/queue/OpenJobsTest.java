@@ -8,6 +8,7 @@ import static dev.almadia.v1.SettleAction.SETTLE_ACTION_RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.almadia.v1.UpdateTopicRequest;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.coordinator.TransactionCalls;
 import dev.almadia.broker.server.TestCluster;
@@ -162,9 +163,16 @@ class OpenJobsTest {
   @Test
   void aWorkerHearsWhenRetentionRemovesItsJobs() {
     QueueCalls queue = queue("kept", 1, QueueConfig.newBuilder());
-    queue.produce(0, "a");
+    queue.produce(0, "a", "b");
+    assertThat(ask(queue, "one", false).getRetentionTimeMs()).isZero();
 
-    assertThat(ask(queue, "one", false).getRetentionTimeMs()).isEqualTo(7 * 24 * 3_600_000L);
+    UpdateTopicRequest.Builder update = UpdateTopicRequest.newBuilder();
+    update.getTopicBuilder().setTopic("kept").getConfigBuilder().setRetentionTimeMs(3_600_000);
+    update.getUpdateMaskBuilder().addPaths("config.retention_time_ms");
+    queue.topics().updateTopic(update.build());
+    cluster.awaitSettled();
+
+    assertThat(ask(queue, "one", false).getRetentionTimeMs()).isEqualTo(3_600_000);
   }
 
   @Test

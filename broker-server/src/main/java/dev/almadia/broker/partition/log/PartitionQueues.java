@@ -37,11 +37,16 @@ public final class PartitionQueues {
   private final LocalPartitions shared;
   private final long raftGroupId;
   private final QueueTable table;
+  private final RedriveFence fence = new RedriveFence();
 
   PartitionQueues(LocalPartitions shared, long raftGroupId, QueueTable table) {
     this.shared = shared;
     this.raftGroupId = raftGroupId;
     this.table = table;
+  }
+
+  public RedriveFence fence() {
+    return fence;
   }
 
   /** The applied queues, by id. */

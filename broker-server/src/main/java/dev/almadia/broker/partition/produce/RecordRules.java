@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -50,7 +51,7 @@ public final class RecordRules {
     boolean awaitsUpgrade = windowMs > 0 && !Features.isUsed(Feature.NUMBERED_RECORD_IDS, image);
     long retentionMs = RetentionLimits.of(topic.config()).timeMs();
     boolean isKept =
-        retentionMs == Long.MAX_VALUE || scheduled.contains(topic.config().getRetentionGroup());
+        retentionMs == Long.MAX_VALUE || (!scheduled.isEmpty() && BuiltInRetention.isOf(topic)) || scheduled.contains(topic.config().getRetentionGroup());
     return GetRecordRulesResponse.newBuilder()
         .setDedupWindowMs(awaitsUpgrade ? 0 : windowMs)
         .setDedupAwaitsUpgrade(awaitsUpgrade)

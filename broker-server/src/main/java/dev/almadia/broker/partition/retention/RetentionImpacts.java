@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
+import dev.almadia.broker.routing.LeaderReads;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.v1.Topic;
 import com.google.common.collect.Lists;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -52,26 +56,33 @@ public final class RetentionImpacts {
   private final Router router;
   private final Forwarder forwarder;
   private final LocalPartitions partitions;
+  private final QueueHolds queues;
 
   public RetentionImpacts(
-      BrokerContext context, Router router, Forwarder forwarder, LocalPartitions partitions) {
+      BrokerContext context, Router router, Forwarder forwarder, LocalPartitions partitions, QueueHolds queues) {
     this.context = context;
     this.router = router;
     this.forwarder = forwarder;
     this.partitions = partitions;
+    this.queues = queues;
   }
 
   /**
    * Measures what these settings would remove from a topic. Partitions whose leader does not
    * respond are listed as unknown.
    */
-  public CompletableFuture<RetentionImpact> of(TopicImage topic, TopicConfig config) {
+  public CompletableFuture<RetentionImpact> of(TopicImage topic, Topic planned) {
+    MeasureRetentionRequest limits =
+        MeasureRetentionRequest.newBuilder()
+            .setConfig(planned.getConfig())
+            .setIsBuiltIn(BuiltInRetention.isOf(planned.getConfig(), planned.getSources()))
+            .build();
     Map<Integer, MeasureRetentionRequest.Builder> asked = new TreeMap<>();
     for (PartitionImage partition : topic.partitions()) {
       int leader = router.leaderOf(partition.raftGroupId()).brokerId();
       if (leader != 0) {
         asked
-            .computeIfAbsent(leader, id -> MeasureRetentionRequest.newBuilder().setConfig(config))
+            .computeIfAbsent(leader, _ -> limits.toBuilder())
             .addGroupIds(partition.raftGroupId());
       }
     }
@@ -124,7 +135,6 @@ public final class RetentionImpacts {
   /** Measures the requested partitions that this broker leads. */
   public CompletableFuture<MeasureRetentionResponse> measureLocally(
       MeasureRetentionRequest request) {
-    RetentionLimits limits = RetentionLimits.of(request.getConfig());
     Map<Long, PartitionImpact> impacts = new ConcurrentHashMap<>();
     List<CompletableFuture<?>> reads = new ArrayList<>();
     for (List<Long> some : Lists.partition(request.getGroupIdsList(), LANE_PARTITIONS)) {
@@ -135,11 +145,8 @@ public final class RetentionImpacts {
           Partition partition = partitions.get(raftGroupId);
           reads.add(
               Async.watched(
-                      partition
-                          .space()
-                          .isDiskLow()
-                          .thenCompose(isLow ->
-                              partition.read(lane, () -> measure(partition, view, limits, isLow)))
+                      limitsOf(request, raftGroupId)
+                          .thenCompose(limits -> measure(partition, view, limits, lane))
                           .thenAccept(impact -> impacts.put(raftGroupId, impact)))
                   .exceptionally(thrown -> {
                     LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);
@@ -153,6 +160,29 @@ public final class RetentionImpacts {
             Async.pause(context, MEASURE_MS))
         .thenApply(any ->
             MeasureRetentionResponse.newBuilder().putAllImpacts(new TreeMap<>(impacts)).build());
+  }
+
+  private CompletableFuture<RetentionLimits> limitsOf(
+      MeasureRetentionRequest request, long raftGroupId) {
+    RetentionLimits limits = RetentionLimits.of(request.getConfig());
+    if (!request.getIsBuiltIn()) {
+      return CompletableFuture.completedFuture(limits);
+    }
+    PartitionOfTopic placed = context.image().partitionOf(raftGroupId);
+    return placed == null
+        ? Async.refused(LeaderReads.noLeader(context, raftGroupId))
+        : queues
+            .confirmFirstPending(placed)
+            .thenApply(
+                pending -> limits.sparing(Math.min(pending, queues.firstUnfinished(placed))));
+  }
+
+  private CompletableFuture<PartitionImpact> measure(
+      Partition partition, GroupView view, RetentionLimits limits, ReadPool lane) {
+    return partition
+        .space()
+        .isDiskLow()
+        .thenCompose(isLow -> partition.read(lane, () -> measure(partition, view, limits, isLow)));
   }
 
   private PartitionImpact measure(

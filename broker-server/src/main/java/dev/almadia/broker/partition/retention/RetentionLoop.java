@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
+import dev.almadia.broker.partition.log.RedriveFence;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
@@ -39,6 +41,8 @@ import org.slf4j.LoggerFactory;
  * <p>A trim costs each replica a write. So within a minute of the last trim a limit may be exceeded
  * slightly; after that it applies exactly.
  *
+ * <p>The built-in time limit spares unfinished jobs and pending dead letters ({@link SparedOffset}).
+ *
  * <p>A turn never waits for the object store. A trim inside an object runs beside the turns, which
  * go on removing whole segments if it fails.
  */
@@ -59,6 +63,7 @@ public final class RetentionLoop implements AutoCloseable {
   private final BrokerContext broker;
   private final LocalPartitions partitions;
   private final GroupHolds holds;
+  private final QueueHolds queues;
   private final LeaderDuties<Trimmer> duties;
   private final Counter trims;
   private final Counter records;
@@ -84,10 +89,11 @@ public final class RetentionLoop implements AutoCloseable {
   private final RetentionPace pace = new RetentionPace();
 
   /** Does nothing before it is started. */
-  public RetentionLoop(BrokerContext broker, LocalPartitions partitions, GroupHolds holds) {
+  public RetentionLoop(BrokerContext broker, LocalPartitions partitions, GroupHolds holds, QueueHolds queues) {
     this.broker = broker;
     this.partitions = partitions;
     this.holds = holds;
+    this.queues = queues;
     this.duties = new LeaderDuties<>(broker, broker.timers(), new Owner());
     this.trims = Metric.RETENTION_CUTS.counter(broker.meters());
     this.records = Metric.RETENTION_RECORDS.counter(broker.meters());
@@ -170,6 +176,7 @@ public final class RetentionLoop implements AutoCloseable {
    */
   private final class Trimmer implements LeaderDuties.Duty {
     private final long raftGroupId;
+    private final SparedOffset spared = new SparedOffset(queues, broker::nanoTime);
     private @Nullable Cooldown cooldown;
 
     /** The bytes that the log had ever received at the previous turn. */
@@ -191,6 +198,9 @@ public final class RetentionLoop implements AutoCloseable {
       }
       logOf(raftGroupId).removeUnreadable(view);
       reportGrowth(partition);
+      if (BuiltInRetention.isOf(partition.topic()) && mayHaveExpired(view, partition)) {
+        spared.confirm(partition);
+      }
       if (dueReads.size() < READ_MAX && isDue(view, partition)) {
         dueReads.add(() -> trimQuietly(view, partition));
       } else if (isDueInObject(view, partition)) {
@@ -204,6 +214,19 @@ public final class RetentionLoop implements AutoCloseable {
       if (partition.topic().config().getRetentionBytes() > 0) {
         pace.hasGrown(loggedBytes - earlierBytes);
       }
+    }
+
+    /** Whether time would remove records, if no dead letter and no unknown queue needed them. */
+    private boolean mayHaveExpired(GroupView view, PartitionOfTopic partition) {
+      LogTrims log = logOf(raftGroupId);
+      LoggedBatch first = log.knownFirst(view);
+      if (first == null) {
+        return false;
+      }
+      RetentionLimits byTime =
+          limitsOf(view, partition).onlyTime().sparing(queues.firstUnfinished(partition));
+      return (isCoolingDown() ? byTime.withSlack() : byTime).isOutside(first, log.end(view, byTime))
+          || log.isOverdueInObject(view, byTime, RetentionHold.NONE);
     }
 
     private boolean isDueInObject(GroupView view, PartitionOfTopic partition) {
@@ -236,26 +259,36 @@ public final class RetentionLoop implements AutoCloseable {
       PartitionOfTopic partition = broker.image().partitionOf(raftGroupId);
       if (view != null && view.leads() && partition != null) {
         LogTrims log = logOf(raftGroupId);
+        long search = fence().beginSearch();
         RetentionHold hold = log.effective(view, holds.of(partition));
-        apply(log.beyondInObject(view, limitsOf(view, partition), hold));
+        var _ = maybeApply(log.beyondInObject(view, limitsOf(view, partition), hold), search);
       }
       return Ok.OK;
     }
 
-    /** A trim can wait for the rotation, and wakes its partition. */
+    /** A trim can wait for the rotation, and wakes its partition. A confirmation would expire. */
     @Override
     public boolean hasWork() {
-      return false;
+      return spared.isInUse();
     }
 
     @Override
     public void close() {
       logOf(raftGroupId).forget();
+      fence().forgetTrims();
+    }
+
+    private RedriveFence fence() {
+      return partitions.get(raftGroupId).queues().fence();
+    }
+
+    private boolean isCoolingDown() {
+      return cooldown != null && cooldown.untilNanos() - broker.nanoTime() > 0;
     }
 
     /** Whether its log has to be read. It reads nothing, because each turn asks it. */
     private boolean isDue(GroupView view, PartitionOfTopic partition) {
-      boolean isCoolingDown = cooldown != null && cooldown.untilNanos() - broker.nanoTime() > 0;
+      boolean isCoolingDown = isCoolingDown();
       if (cooldown != null && cooldown.failed() && isCoolingDown) {
         return false;
       }
@@ -276,7 +309,9 @@ public final class RetentionLoop implements AutoCloseable {
     }
 
     private RetentionLimits limitsOf(GroupView view, PartitionOfTopic partition) {
-      return logOf(raftGroupId).effective(view, RetentionLimits.of(partition.topic().config()));
+      RetentionLimits limits =
+          logOf(raftGroupId).effective(view, RetentionLimits.of(partition.topic().config()));
+      return BuiltInRetention.isOf(partition.topic()) ? limits.sparing(spared.get(partition)) : limits;
     }
 
     private void trimQuietly(GroupView view, PartitionOfTopic partition) {
@@ -301,23 +336,23 @@ public final class RetentionLoop implements AutoCloseable {
       if (first != null && !isDue(view, partition)) {
         return; // It was due only because its first batch was unknown.
       }
+      long search = fence().beginSearch();
       RetentionLimits limits = limitsOf(view, partition);
-      TrimPoint trim = log.beyond(view, limits, log.effective(view, holds.of(partition)));
-      if (!trim.isNothing()) {
+      if (maybeApply(log.beyond(view, limits, log.effective(view, holds.of(partition))), search)) {
         coolDown(false);
       }
-      apply(trim);
     }
 
-    private void apply(TrimPoint trim) {
-      if (trim.isNothing()) {
-        return;
+    private boolean maybeApply(TrimPoint trim, long search) {
+      if (trim.isNothing() || !fence().maybeTrim(search, trim.startOffset())) {
+        return false;
       }
       logOf(raftGroupId).trim(trim);
       trims.increment();
       records.increment((double) trim.records());
       bytes.increment((double) trim.bytes());
       LOG.debug("Raft group {} is trimmed to {}", raftGroupId, trim);
+      return true;
     }
 
     private void coolDown(boolean failed) {

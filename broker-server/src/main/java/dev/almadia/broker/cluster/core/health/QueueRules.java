@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core.health;
 
+import java.util.function.Predicate;
+import java.util.concurrent.TimeUnit;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
@@ -38,13 +41,15 @@ public final class QueueRules {
    *
    * @param listed the groups that could be listed, with figures
    * @param total the number of groups in the cluster
+   * @param isSparing whether a topic has the built-in retention
    */
-  public static GetClusterHealthResponse apply(List<QueueGroup> listed, int total, long nowMs) {
+  public static GetClusterHealthResponse apply(List<QueueGroup> listed, int total, Predicate<String> isSparing, long nowMs) {
     FindingList found = new FindingList();
     int examined = 0;
     for (QueueGroup group : listed) {
       group.getQueuesList().forEach(queue -> check(found, group.getGroup(), queue, nowMs));
       group.getQueuesList().forEach(queue -> checkWork(found, group, queue));
+      checkHolds(found, group, isSparing);
       if (group.getQueuesList().stream().allMatch(queue -> queue.getUnavailablePartitions() == 0)) {
         examined++;
       }
@@ -163,6 +168,35 @@ public final class QueueRules {
               + " in the last 10 minutes",
           "read their reasons, fix the cause, and then run: almadia queues redrive " + quoted);
     }
+  }
+
+  /** Names the topics that would be smaller without this group. */
+  private static void checkHolds(FindingList found, QueueGroup group, Predicate<String> isSparing) {
+    String quoted = ShellWords.quote(group.getGroup());
+    for (QueueInfo queue : group.getQueuesList()) {
+      long ageMs = queue.getStats().getOldestAgeMs();
+      if (ageMs > TopicConfigs.RETENTION_TIME_MS_DEFAULT && isSparing.test(queue.getTopic())) {
+        found.add(
+            "QUEUE_HOLDS_RETENTION",
+            resourceOf(group.getGroup(), queue.getTopic()),
+            holdOf(group, queue.getTopic(), "an unfinished job", ageMs),
+            "finish its jobs, or delete the group if it is not used; see: almadia queues jobs " + quoted + " " + queue.getTopic());
+      }
+    }
+    String target = group.getConfig().getDeadLetterTopic();
+    long ageMs = group.getOldestDeadLetterAgeMs();
+    if (ageMs > TopicConfigs.RETENTION_TIME_MS_DEFAULT && isSparing.test(target)) {
+      found.add(
+          "QUEUE_HOLDS_RETENTION",
+          resourceOf(group.getGroup(), target),
+          holdOf(group, target, "a pending dead letter", ageMs),
+          "redrive its dead letters, or trim the topic; see: almadia queues dead-letters " + quoted);
+    }
+  }
+
+  private static String holdOf(QueueGroup group, String topic, String record, long ageMs) {
+    return "queue group '%s' keeps topic '%s' from shrinking, because it has %s that is %s old"
+        .formatted(group.getGroup(), topic, record, Quantities.count(TimeUnit.MILLISECONDS.toDays(ageMs), "day"));
   }
 
   private static String resourceOf(String group, String topic) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.queue;
 
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.v1.QueueConfig;
@@ -42,7 +43,7 @@ public record QueueFacts(
   long retentionTimeMs() {
     TopicConfig settings = queue.topic().config();
     long limitMs = RetentionLimits.of(settings).timeMs();
-    return limitMs == Long.MAX_VALUE || settings.getRetentionGroup().equals(queue.name())
+    return limitMs == Long.MAX_VALUE || BuiltInRetention.isOf(queue.topic()) || settings.getRetentionGroup().equals(queue.name())
         ? 0
         : limitMs;
   }

@@ -51,7 +51,8 @@ public record OwnWrites(long offsets, long bytes, long heldUntilMs) {
     return new RetentionLimits(
         heldUntilMs == 0 ? limits.timeMs() : ifFilled(limits.timeMs(), nowMs - heldUntilMs),
         ifFilled(limits.bytes(), bytes),
-        ifFilled(limits.records(), offsets));
+        ifFilled(limits.records(), offsets),
+        limits.sparedOffset());
   }
 
   /** The hold, with its limit only if that applies already. */

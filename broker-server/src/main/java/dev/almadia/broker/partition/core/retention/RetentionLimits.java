@@ -12,8 +12,9 @@ import dev.almadia.v1.TopicConfig;
  * @param timeMs time to keep a batch after its append
  * @param bytes number of newest bytes to keep
  * @param records number of newest records to keep
+ * @param sparedOffset the time limit removes no record from this offset on
  */
-public record RetentionLimits(long timeMs, long bytes, long records) {
+public record RetentionLimits(long timeMs, long bytes, long records, long sparedOffset) {
   private static final long NONE = Long.MAX_VALUE;
 
   public static final RetentionLimits KEEP_ALL = new RetentionLimits(NONE, NONE, NONE);
@@ -29,6 +30,11 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
 
   /** This many excess bytes always justify a trim: writing them cost far more. */
   private static final long SLACK_BYTES_MAX = 8 << 20;
+
+  /** Limits that spare no record. */
+  public RetentionLimits(long timeMs, long bytes, long records) {
+    this(timeMs, bytes, records, NONE);
+  }
 
   /**
    * The limits in a topic's settings. A mirrored topic has none: its start follows the source's.
@@ -48,13 +54,23 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
     return setting <= 0 ? NONE : setting;
   }
 
+  /** These limits, with a time limit that removes no record from an offset on. */
+  public RetentionLimits sparing(long offset) {
+    return new RetentionLimits(timeMs, bytes, records, offset);
+  }
+
+  /** The time limit without the two others. */
+  public RetentionLimits onlyTime() {
+    return new RetentionLimits(timeMs, NONE, NONE, sparedOffset);
+  }
+
   /**
    * Whether the whole batch is outside the limits. If true, it is true for all earlier batches.
    *
    * @param end where the log ends
    */
   public boolean isOutside(LoggedBatch batch, LogEnd end) {
-    return end.nowMs() - batch.appendTimeMs() >= timeMs
+    return (end.nowMs() - batch.appendTimeMs() >= timeMs && batch.nextOffset() <= sparedOffset)
         || end.bytes() - batch.endBytes() >= bytes
         || end.offset() - batch.nextOffset() >= records;
   }
@@ -81,7 +97,7 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
 
   public RetentionLimits withSlack() {
     long moreBytes = bytes == NONE ? NONE : bytes + Math.min(bytes / SLACK, SLACK_BYTES_MAX);
-    return new RetentionLimits(more(timeMs), moreBytes, more(records));
+    return new RetentionLimits(more(timeMs), moreBytes, more(records), sparedOffset);
   }
 
   /**
@@ -92,7 +108,8 @@ public record RetentionLimits(long timeMs, long bytes, long records) {
     return new RetentionLimits(
         moreInObject(timeMs, NONE),
         moreInObject(bytes, fullBytes),
-        moreInObject(records, fullRecords));
+        moreInObject(records, fullRecords),
+        sparedOffset);
   }
 
   private static long moreInObject(long limit, long slackMax) {

@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster.core.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.TimeUnit;
 import dev.almadia.broker.server.gate.Protos;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
@@ -22,7 +23,7 @@ class QueueRulesTest {
 
   private static List<Finding> advisories(String stats, int groups) {
     return QueueRules.apply(
-            Collections.nCopies(groups, group("stats {" + stats + "}")), groups, NOW_MS)
+            Collections.nCopies(groups, group("stats {" + stats + "}")), groups, _ -> true, NOW_MS)
         .getAdvisoriesList();
   }
 
@@ -44,7 +45,7 @@ class QueueRulesTest {
   }
 
   private static List<String> codes(String queue) {
-    GetClusterHealthResponse health = QueueRules.apply(List.of(group(queue)), 1, NOW_MS);
+    GetClusterHealthResponse health = QueueRules.apply(List.of(group(queue)), 1, _ -> true, NOW_MS);
     assertThat(health.getFindingsList()).isEmpty();
     assertThat(health.getWarningsList()).isEmpty();
     return health.getAdvisoriesList().stream().map(Finding::getCode).toList();
@@ -74,6 +75,21 @@ class QueueRulesTest {
   }
 
   @Test
+  void aGroupIsNamedWhileItKeepsATopicBeyondTheBuiltInRetention() {
+    long eightDaysMs = TimeUnit.DAYS.toMillis(8);
+    QueueGroup.Builder group = group("stats {oldest_age_ms: " + eightDaysMs + "}").toBuilder();
+    group.setOldestDeadLetterAgeMs(eightDaysMs).getConfigBuilder().setDeadLetterTopic("dead");
+    List<QueueGroup> listed = List.of(group.build());
+
+    assertThat(QueueRules.apply(listed, 1, _ -> true, NOW_MS).getAdvisoriesList())
+        .extracting(Finding::getMessage)
+        .containsExactly(
+            "queue group 'my mail' keeps topic 'jobs' from shrinking, because it has an unfinished job that is 8 days old",
+            "queue group 'my mail' keeps topic 'dead' from shrinking, because it has a pending dead letter that is 8 days old");
+    assertThat(QueueRules.apply(listed, 1, _ -> false, NOW_MS).getAdvisoriesList()).isEmpty();
+  }
+
+  @Test
   void twentyQueuesAreNamedAndTheRestCounted() {
     assertThat(advisories("open_limit_advice: 'raise'", 50))
         .extracting(Finding::getMessage)
@@ -85,7 +101,7 @@ class QueueRulesTest {
   void theSummaryCountsGroupsWithMissingFigures() {
     List<QueueGroup> listed = List.of(group(""), group("unavailable_partitions: 1"));
 
-    assertThat(QueueRules.apply(listed, 3, NOW_MS).getChecks(0).getSummary())
+    assertThat(QueueRules.apply(listed, 3, _ -> true, NOW_MS).getChecks(0).getSummary())
         .isEqualTo("3 queue groups; 2 not fully examined");
   }
 }

@@ -22,4 +22,18 @@ class RetentionLimitsTest {
   void theSlackOfAnObjectMakesNoLimitOverflow() {
     assertThat(RetentionLimits.KEEP_ALL.withObjectSlack(7, 3)).isEqualTo(RetentionLimits.KEEP_ALL);
   }
+
+  @Test
+  void onlyTheTimeLimitSparesRecords() {
+    LoggedBatch batch = new LoggedBatch(1, 0, 10, 0, 0, 100);
+    RetentionLimits limits = new RetentionLimits(1_000, 500, 50);
+    var late = new RetentionLimits.LogEnd(10, 100, 9_000);
+
+    assertThat(limits.sparing(10).isOutside(batch, late)).isTrue();
+    assertThat(limits.sparing(9).isOutside(batch, late)).isFalse();
+    assertThat(limits.sparing(9).withSlack().isOutside(batch, late)).isFalse();
+    assertThat(limits.sparing(9).withObjectSlack(1, 1).isOutside(batch, late)).isFalse();
+    assertThat(limits.sparing(0).isOutside(batch, new RetentionLimits.LogEnd(60, 100, 0))).isTrue();
+    assertThat(limits.sparing(0).isOutside(batch, new RetentionLimits.LogEnd(10, 600, 0))).isTrue();
+  }
 }

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.partition.retention;
+
+import java.util.concurrent.CompletableFuture;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+
+/**
+ * Tells which records of a led partition the built-in retention spares for queues. An offset of
+ * {@link #NOTHING} spares none. Any thread; nothing blocks.
+ */
+public interface QueueHolds {
+  long NOTHING = Long.MAX_VALUE;
+
+  /** The oldest unfinished job of the queues that this broker's metadata has on the partition. */
+  long firstUnfinished(PartitionOfTopic partition);
+
+  /**
+   * Waits for current metadata, and then finds an offset before which no dead letter is pending. A
+   * queue that the metadata lacks proves nothing until this has succeeded.
+   */
+  CompletableFuture<Long> confirmFirstPending(PartitionOfTopic partition);
+}
