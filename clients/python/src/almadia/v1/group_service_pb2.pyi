@@ -203,9 +203,10 @@ class GroupPartition(_message.Message):
     def __init__(self, source: _Optional[_Union[_record_pb2.TopicPartition, _Mapping]] = ..., committed_offset: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., note: _Optional[str] = ..., member_id: _Optional[str] = ..., next_member_id: _Optional[str] = ..., next_delivered_offset: _Optional[int] = ..., reason: _Optional[_Union[_consume_pb2.WaitReason, str]] = ..., lag: _Optional[_Union[GroupLag, _Mapping]] = ..., copied: bool = ...) -> None: ...
 
 class GroupSummary(_message.Message):
-    __slots__ = ["coordinator_broker_id", "group", "kafka_protocol_type", "lag", "members", "partitions", "state"]
+    __slots__ = ["coordinator_broker_id", "group", "is_of_queue", "kafka_protocol_type", "lag", "members", "partitions", "state"]
     COORDINATOR_BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
+    IS_OF_QUEUE_FIELD_NUMBER: _ClassVar[int]
     KAFKA_PROTOCOL_TYPE_FIELD_NUMBER: _ClassVar[int]
     LAG_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
@@ -213,12 +214,13 @@ class GroupSummary(_message.Message):
     STATE_FIELD_NUMBER: _ClassVar[int]
     coordinator_broker_id: int
     group: str
+    is_of_queue: bool
     kafka_protocol_type: str
     lag: LagSummary
     members: int
     partitions: int
     state: GroupState
-    def __init__(self, group: _Optional[str] = ..., state: _Optional[_Union[GroupState, str]] = ..., members: _Optional[int] = ..., partitions: _Optional[int] = ..., coordinator_broker_id: _Optional[int] = ..., lag: _Optional[_Union[LagSummary, _Mapping]] = ..., kafka_protocol_type: _Optional[str] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., state: _Optional[_Union[GroupState, str]] = ..., members: _Optional[int] = ..., partitions: _Optional[int] = ..., coordinator_broker_id: _Optional[int] = ..., lag: _Optional[_Union[LagSummary, _Mapping]] = ..., kafka_protocol_type: _Optional[str] = ..., is_of_queue: bool = ...) -> None: ...
 
 class LagSummary(_message.Message):
     __slots__ = ["idle_ms", "partitions_without_commit", "records", "rising", "time_ms", "unknown_partitions"]

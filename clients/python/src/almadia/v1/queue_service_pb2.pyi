@@ -98,12 +98,14 @@ class DeadLetter(_message.Message):
     def __init__(self, id: _Optional[_Union[DeadLetterId, _Mapping]] = ..., append_time_ms: _Optional[int] = ..., topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., delivery_count: _Optional[int] = ..., reason: _Optional[str] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ...) -> None: ...
 
 class DeadLetterId(_message.Message):
-    __slots__ = ["offset", "partition"]
+    __slots__ = ["offset", "partition", "topic"]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
     offset: int
     partition: int
-    def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+    topic: str
+    def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., topic: _Optional[str] = ...) -> None: ...
 
 class DeleteQueueGroupRequest(_message.Message):
     __slots__ = ["group"]
@@ -218,7 +220,8 @@ class ListQueueGroupsResponse(_message.Message):
     def __init__(self, groups: _Optional[_Iterable[_Union[QueueGroup, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class OpenJob(_message.Message):
-    __slots__ = ["delivery_count", "holder", "last_error", "lease_time_ms", "next_attempt_ms", "offset", "partition", "state"]
+    __slots__ = ["death_time_ms", "delivery_count", "holder", "last_error", "lease_time_ms", "next_attempt_ms", "offset", "partition", "state"]
+    DEATH_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     DELIVERY_COUNT_FIELD_NUMBER: _ClassVar[int]
     HOLDER_FIELD_NUMBER: _ClassVar[int]
     LAST_ERROR_FIELD_NUMBER: _ClassVar[int]
@@ -227,6 +230,7 @@ class OpenJob(_message.Message):
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
+    death_time_ms: int
     delivery_count: int
     holder: str
     last_error: str
@@ -235,7 +239,7 @@ class OpenJob(_message.Message):
     offset: int
     partition: int
     state: JobState
-    def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., state: _Optional[_Union[JobState, str]] = ..., delivery_count: _Optional[int] = ..., holder: _Optional[str] = ..., lease_time_ms: _Optional[int] = ..., next_attempt_ms: _Optional[int] = ..., last_error: _Optional[str] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., state: _Optional[_Union[JobState, str]] = ..., delivery_count: _Optional[int] = ..., holder: _Optional[str] = ..., lease_time_ms: _Optional[int] = ..., next_attempt_ms: _Optional[int] = ..., last_error: _Optional[str] = ..., death_time_ms: _Optional[int] = ...) -> None: ...
 
 class QueueConfig(_message.Message):
     __slots__ = ["backoff_max_ms", "backoff_min_ms", "dead_letter_topic", "follows_subscriptions", "kafka_configs", "key_order", "lease_ms", "max_deliveries", "max_open", "paused", "scheduled"]
@@ -271,16 +275,18 @@ class QueueConfig(_message.Message):
     def __init__(self, lease_ms: _Optional[int] = ..., max_deliveries: _Optional[int] = ..., backoff_min_ms: _Optional[int] = ..., backoff_max_ms: _Optional[int] = ..., dead_letter_topic: _Optional[str] = ..., key_order: bool = ..., scheduled: bool = ..., max_open: _Optional[int] = ..., paused: bool = ..., follows_subscriptions: bool = ..., kafka_configs: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class QueueGroup(_message.Message):
-    __slots__ = ["config", "etag", "group", "queues"]
+    __slots__ = ["config", "etag", "group", "oldest_dead_letter_age_ms", "queues"]
     CONFIG_FIELD_NUMBER: _ClassVar[int]
     ETAG_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_DEAD_LETTER_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     QUEUES_FIELD_NUMBER: _ClassVar[int]
     config: QueueConfig
     etag: str
     group: str
+    oldest_dead_letter_age_ms: int
     queues: _containers.RepeatedCompositeFieldContainer[QueueInfo]
-    def __init__(self, group: _Optional[str] = ..., queues: _Optional[_Iterable[_Union[QueueInfo, _Mapping]]] = ..., config: _Optional[_Union[QueueConfig, _Mapping]] = ..., etag: _Optional[str] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., queues: _Optional[_Iterable[_Union[QueueInfo, _Mapping]]] = ..., config: _Optional[_Union[QueueConfig, _Mapping]] = ..., etag: _Optional[str] = ..., oldest_dead_letter_age_ms: _Optional[int] = ...) -> None: ...
 
 class QueueInfo(_message.Message):
     __slots__ = ["dead_letters", "oldest_due_age_ms", "partitions", "rates", "ready", "recent_dead_letters", "stats", "topic", "unavailable_partitions", "worker_count", "workers"]
@@ -309,20 +315,22 @@ class QueueInfo(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., stats: _Optional[_Union[QueueStats, _Mapping]] = ..., partitions: _Optional[_Iterable[_Union[QueuePartition, _Mapping]]] = ..., unavailable_partitions: _Optional[int] = ..., workers: _Optional[_Iterable[_Union[QueueWorker, _Mapping]]] = ..., worker_count: _Optional[int] = ..., dead_letters: _Optional[int] = ..., rates: _Optional[_Union[QueueRates, _Mapping]] = ..., ready: _Optional[int] = ..., oldest_due_age_ms: _Optional[int] = ..., recent_dead_letters: _Optional[int] = ...) -> None: ...
 
 class QueuePartition(_message.Message):
-    __slots__ = ["end_offset", "failure", "next_offset", "oldest_offset", "partition", "stats"]
+    __slots__ = ["backlog_offset", "end_offset", "failure", "next_offset", "oldest_offset", "partition", "stats"]
+    BACKLOG_OFFSET_FIELD_NUMBER: _ClassVar[int]
     END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     FAILURE_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
     OLDEST_OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     STATS_FIELD_NUMBER: _ClassVar[int]
+    backlog_offset: int
     end_offset: int
     failure: _record_pb2.Failure
     next_offset: int
     oldest_offset: int
     partition: int
     stats: QueueStats
-    def __init__(self, partition: _Optional[int] = ..., stats: _Optional[_Union[QueueStats, _Mapping]] = ..., oldest_offset: _Optional[int] = ..., next_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., failure: _Optional[_Union[_record_pb2.Failure, _Mapping]] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., stats: _Optional[_Union[QueueStats, _Mapping]] = ..., oldest_offset: _Optional[int] = ..., next_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., failure: _Optional[_Union[_record_pb2.Failure, _Mapping]] = ..., backlog_offset: _Optional[int] = ...) -> None: ...
 
 class QueueRates(_message.Message):
     __slots__ = ["accepted", "appended", "delivered", "failed"]
@@ -337,7 +345,7 @@ class QueueRates(_message.Message):
     def __init__(self, appended: _Optional[float] = ..., delivered: _Optional[float] = ..., accepted: _Optional[float] = ..., failed: _Optional[float] = ...) -> None: ...
 
 class QueueStats(_message.Message):
-    __slots__ = ["accepted", "backlog", "dead", "dead_letter_advice", "dead_lettered", "deliveries", "discarded", "last_loss_time_ms", "leased", "lost", "oldest_age_ms", "open_limit_advice", "waiting"]
+    __slots__ = ["accepted", "backlog", "dead", "dead_letter_advice", "dead_lettered", "deliveries", "discarded", "kept", "last_loss_time_ms", "leased", "lost", "oldest_age_ms", "open_limit_advice", "waiting"]
     ACCEPTED_FIELD_NUMBER: _ClassVar[int]
     BACKLOG_FIELD_NUMBER: _ClassVar[int]
     DEAD_FIELD_NUMBER: _ClassVar[int]
@@ -345,6 +353,7 @@ class QueueStats(_message.Message):
     DEAD_LETTER_ADVICE_FIELD_NUMBER: _ClassVar[int]
     DELIVERIES_FIELD_NUMBER: _ClassVar[int]
     DISCARDED_FIELD_NUMBER: _ClassVar[int]
+    KEPT_FIELD_NUMBER: _ClassVar[int]
     LAST_LOSS_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     LEASED_FIELD_NUMBER: _ClassVar[int]
     LOST_FIELD_NUMBER: _ClassVar[int]
@@ -358,13 +367,14 @@ class QueueStats(_message.Message):
     dead_lettered: int
     deliveries: int
     discarded: int
+    kept: int
     last_loss_time_ms: int
     leased: int
     lost: int
     oldest_age_ms: int
     open_limit_advice: str
     waiting: int
-    def __init__(self, backlog: _Optional[int] = ..., leased: _Optional[int] = ..., waiting: _Optional[int] = ..., dead: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., deliveries: _Optional[int] = ..., accepted: _Optional[int] = ..., dead_lettered: _Optional[int] = ..., discarded: _Optional[int] = ..., lost: _Optional[int] = ..., last_loss_time_ms: _Optional[int] = ..., open_limit_advice: _Optional[str] = ..., dead_letter_advice: _Optional[str] = ...) -> None: ...
+    def __init__(self, backlog: _Optional[int] = ..., leased: _Optional[int] = ..., waiting: _Optional[int] = ..., dead: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., deliveries: _Optional[int] = ..., accepted: _Optional[int] = ..., dead_lettered: _Optional[int] = ..., discarded: _Optional[int] = ..., lost: _Optional[int] = ..., last_loss_time_ms: _Optional[int] = ..., open_limit_advice: _Optional[str] = ..., dead_letter_advice: _Optional[str] = ..., kept: _Optional[int] = ...) -> None: ...
 
 class QueueWorker(_message.Message):
     __slots__ = ["last_seen_ms", "leased", "name"]

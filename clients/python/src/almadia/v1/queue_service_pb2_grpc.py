@@ -9,7 +9,7 @@ class QueueServiceStub(object):
     """Uses topics as work queues. Any number of workers lease single records with Receive, and then accept,
     release or reject each one with Settle. A queue is one queue group on one topic.
 
-    A record is delivered until it is accepted, dead-lettered, discarded or lost to retention. One worker
+    A record is delivered until it is accepted, dead, or lost to a retention that was set. One worker
     holds it at a time. Leases survive a failover. Queue groups and consumer groups have separate names.
 
     Any broker takes any call. The cluster needs the feature "queues".
@@ -92,7 +92,7 @@ class QueueServiceServicer(object):
     """Uses topics as work queues. Any number of workers lease single records with Receive, and then accept,
     release or reject each one with Settle. A queue is one queue group on one topic.
 
-    A record is delivered until it is accepted, dead-lettered, discarded or lost to retention. One worker
+    A record is delivered until it is accepted, dead, or lost to a retention that was set. One worker
     holds it at a time. Leases survive a failover. Queue groups and consumer groups have separate names.
 
     Any broker takes any call. The cluster needs the feature "queues".
@@ -184,7 +184,8 @@ class QueueServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Redrive(self, request, context):
-        """Delivers finished records again, with a new delivery count. Other groups notice nothing.
+        """Delivers finished records again, with a new delivery count. Other groups notice nothing. A pending
+        dead letter of such a record is done afterwards.
 
         Access: GROUP_MANAGE on group
         Access: TOPIC_READ on topic
@@ -206,7 +207,8 @@ class QueueServiceServicer(object):
     def ChangeJob(self, request, context):
         """Releases an open record or makes it dead, whoever holds it. Its worker's next settlement gets LEASE_LOST.
         Fails with JOB_UNCHANGEABLE if the record is not open or a transaction holds it, and for the release of
-        one that is dead or behind its key.
+        one that waits for its dead letter or its key. The release of a kept record redrives it, and its
+        rejection discards it.
 
         Access: GROUP_MANAGE on group
         Access: TOPIC_READ on topic
@@ -217,7 +219,8 @@ class QueueServiceServicer(object):
 
     def ListDeadLetters(self, request, context):
         """Lists a group's dead letters that were not redriven, by partition and offset. The caller must be
-        allowed to read the dead-letter topic.
+        allowed to read the dead-letter topic. A share group without that topic lists its kept records, and the
+        caller must be allowed to read its topics.
 
         Access: GROUP_DESCRIBE on group
         """
@@ -230,6 +233,7 @@ class QueueServiceServicer(object):
         to read the dead-letter topic and the originals' topics.
 
         Access: GROUP_MANAGE on group
+        Access: TOPIC_READ on ids.topic if set
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -314,7 +318,7 @@ class QueueService(object):
     """Uses topics as work queues. Any number of workers lease single records with Receive, and then accept,
     release or reject each one with Settle. A queue is one queue group on one topic.
 
-    A record is delivered until it is accepted, dead-lettered, discarded or lost to retention. One worker
+    A record is delivered until it is accepted, dead, or lost to a retention that was set. One worker
     holds it at a time. Leases survive a failover. Queue groups and consumer groups have separate names.
 
     Any broker takes any call. The cluster needs the feature "queues".

@@ -5,7 +5,7 @@ import { asError, call } from '../lib/api.js';
 import { formatCount, num, partitionName, plural } from '../lib/format.js';
 import { almadiaLine, curlLine } from '../lib/shell.js';
 import { parseQuantity, parseWhole, parseWholes, TIME_UNITS } from '../lib/units.js';
-import { errorText, placeOf } from '../queues/cells.js';
+import { errorText, letterName, placeOf } from '../queues/cells.js';
 import { muted, notice } from '../ui/layout.js';
 import { planTable } from './order.js';
 
@@ -162,8 +162,8 @@ export const releaseJob = (queue, job) => ({
  * @returns {Order}
  */
 export const rejectJob = (queue, job) => ({
-  title: `Make job ${placeOf(job)} dead`,
-  verb: 'Make dead',
+  title: job.deathTimeMs ? `Discard job ${placeOf(job)}` : `Make job ${placeOf(job)} dead`,
+  verb: job.deathTimeMs ? 'Discard' : 'Make dead',
   needs: ['GROUP_MANAGE', queue.group],
   dangerous: true,
   fields: [{ name: 'reason', label: 'Reason', placeholder: 'who made it dead, and its last error' }],
@@ -207,7 +207,7 @@ async function runRedrive(request) {
  */
 const planLetters = (request, jobs) => ({
   effect: `Delivers ${jobs} again, only to this group, with a new count of deliveries.`,
-  command: almadiaLine('queues redrive', [request.group ?? '', ...(request.ids ?? []).map(placeOf)], { 'skip-gone': request.skipGone }),
+  command: almadiaLine('queues redrive', [request.group ?? '', ...(request.ids ?? []).map(letterName)], { 'skip-gone': request.skipGone }),
   run: () => runRedrive(request),
 });
 

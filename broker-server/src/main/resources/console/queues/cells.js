@@ -17,6 +17,12 @@ const SHOWN_CHARS = 140;
 export const placeOf = (place) => `${num(place?.partition)}@${num(place?.offset)}`;
 
 /**
+ * A dead letter as the command names it. Only the kept job of a share group has a topic.
+ * @param {Api.DeadLetterId} [id]
+ */
+export const letterName = (id) => (id?.topic ? `${id.topic}/` : '') + placeOf(id);
+
+/**
  * @param {string | undefined} topic
  * @param {{partition?: number, offset?: string}} place
  */

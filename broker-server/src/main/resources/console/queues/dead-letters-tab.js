@@ -16,14 +16,14 @@ import { emptyState, inRow, panel } from '../ui/layout.js';
 import { errorNotice, whenLoaded } from '../ui/problems.js';
 import { dataTable, PAGE_SIZE, pager } from '../ui/table.js';
 import { useState } from '../vendor/hooks.js';
-import { errorText, manageNote, placeOf, recordLink } from './cells.js';
+import { errorText, letterName, manageNote, placeOf, recordLink } from './cells.js';
 
 /** @typedef {import('./trouble.js').Queue} Queue */
 
 const PREVIEW_BYTES = 60;
 
 /** @param {Api.DeadLetter} letter */
-const idOf = ({ id }) => placeOf(id);
+const idOf = ({ id }) => letterName(id);
 
 /**
  * The list has only the first bytes of each letter, and no headers. After one without a schema, only those with a prefix are fetched.
@@ -51,7 +51,7 @@ async function decodeLetters(topic, letters, signal) {
  * @param {Api.DecodedRecord} json
  */
 const jobCell = (letter, { key, value } = {}) => [
-  div(code(notDecoded(value?.error ?? key?.error), drawPreview(previewOf(readable(letter.value, value), PREVIEW_BYTES)))),
+  !letter.id?.topic && div(code(notDecoded(value?.error ?? key?.error), drawPreview(previewOf(readable(letter.value, value), PREVIEW_BYTES)))),
   small(
     recordLink(letter.topic, letter, `${letter.topic}/${placeOf(letter)}`),
     letter.key && [' · key ', drawPreview(previewOf(readable(letter.key, key), PREVIEW_BYTES))],
@@ -97,7 +97,7 @@ export function DeadLettersTab({ queues }) {
   };
   /** @type {Column<Api.DeadLetter>[]} */
   const columns = [
-    ['Dead letter', (row) => inRow(checkbox([row], `Select ${idOf(row)}`), recordLink(config.deadLetterTopic, row.id ?? {})), 'short'],
+    ['Dead letter', (row) => inRow(checkbox([row], `Select ${idOf(row)}`), recordLink(row.id?.topic ?? config.deadLetterTopic, row.id ?? {})), 'short'],
     ['Job', (row) => jobCell(row, (decoded.data ?? decoded.previous)?.[idOf(row)]), 'wide'],
     ['Reason', (row) => errorText(row.reason), 'wide'],
     ['Deliveries', (row) => formatCount(row.deliveryCount), 'number'],
@@ -121,7 +121,7 @@ export function DeadLettersTab({ queues }) {
       if (letters.length > 0) return dataTable(letters, columns, undefined, idOf);
       return paged
         ? emptyState('No dead letters on this page', 'Other pages may have some.')
-        : emptyState('No dead letters', 'A job appears here when it is rejected, or its final attempt fails.');
+        : emptyState('No dead letters', `A job appears here when ${config.deadLetterTopic ? 'it is rejected, or ' : ''}its final attempt fails.`);
     }),
     pager(nextPageToken),
   );

@@ -25,7 +25,7 @@ const FILTERS = {
   JOB_STATE_DELAYED: 'Delayed',
   JOB_STATE_BEHIND_KEY: 'Behind their key',
   JOB_STATE_IN_TRANSACTION: 'In a transaction',
-  JOB_STATE_DEAD: 'Dead, not yet copied',
+  JOB_STATE_DEAD: 'Dead, and not copied',
 };
 /** @type {Record<string, Tone>} */
 const TONES = { leased: 'accent', 'in transaction': 'accent', delayed: 'warn', dead: 'bad' };
@@ -53,6 +53,7 @@ const actions = (queue, job) =>
     ['JOB_STATE_LEASED', 'JOB_STATE_DELAYED'].includes(job.state ?? '') && orderButton('Release', () => releaseJob(queue, job), 'small'),
     !['JOB_STATE_DEAD', 'JOB_STATE_IN_TRANSACTION'].includes(job.state ?? '') &&
       orderButton('Make dead', () => rejectJob(queue, job), 'small risky'),
+    job.deathTimeMs && orderButton('Discard', () => rejectJob(queue, job), 'small risky'),
   );
 
 /**

@@ -37,7 +37,7 @@ export const queueHref = ({ group, topic }, { tab, params } = {}) => hrefOf(['qu
 
 /** @param {Queue} queue */
 export function deadLetterCount({ config, deadLetters }) {
-  if (!config.deadLetterTopic) return '–';
+  if (!config.deadLetterTopic && !config.followsSubscriptions) return '–';
   return deadLetters === undefined ? 'unknown' : formatCount(deadLetters);
 }
 

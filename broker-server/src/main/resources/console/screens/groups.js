@@ -82,7 +82,7 @@ export function GroupList({ topic, title }) {
         groups,
         [
           ['Group', (row) => linkTo('groups', row.group), undefined, 'name'],
-          ['State', groupBadge],
+          ['State', (row) => (row.isOfQueue ? badge('owned by a queue') : groupBadge(row))],
           ['Members', (row) => formatCount(row.members), 'number', 'members'],
           ['Partitions', (row) => formatCount(row.partitions), 'number', 'partitions'],
           [lag[0], lag[1], 'number', 'lag_records'],

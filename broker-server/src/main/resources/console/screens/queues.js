@@ -25,8 +25,8 @@ import { h } from '../vendor/preact.js';
 const HIDDEN_TOPIC = '(hidden)';
 
 /** @param {Api.QueueConfig} config */
-function deadLetterSetting({ deadLetterTopic: topic }) {
-  if (!topic) return 'discarded';
+function deadLetterSetting({ deadLetterTopic: topic, followsSubscriptions }) {
+  if (!topic) return followsSubscriptions ? 'kept in the queue, unless they are rejected' : 'discarded';
   return topic === HIDDEN_TOPIC ? 'kept in a topic that you may not see' : linkTo('topics', topic);
 }
 
@@ -66,7 +66,7 @@ function queueFigures(queue) {
   const { stats = {}, rates, config } = queue;
   /** @param {keyof Api.QueueRates} name */
   const rate = (name) => (rates ? formatAmount(60 * num(rates[name])) : '–');
-  const letters = config.deadLetterTopic ? 'not redriven' : `${formatCount(stats.discarded)} discarded`;
+  const letters = config.deadLetterTopic || stats.kept ? 'not redriven' : `${formatCount(stats.discarded)} discarded`;
   return figures([
     ['Backlog', formatCount(stats.backlog), queue.unavailablePartitions ? 'or more' : `${formatCount(queue.ready)} ready`],
     ['Oldest', stats.backlog ? formatDuration(stats.oldestAgeMs) : '–', 'unfinished job'],
@@ -75,7 +75,7 @@ function queueFigures(queue) {
     ['Added', rate('appended'), 'per minute'],
     ['Delivered', rate('delivered'), ['per minute', small(`${formatCount(stats.deliveries)} in all`)]],
     ['Accepted', rate('accepted'), ['per minute', small(`${formatCount(stats.accepted)} in all`)]],
-    ['Failed', rate('failed'), ['per minute', small(`${formatCount(num(stats.deadLettered) + num(stats.discarded))} died`)]],
+    ['Failed', rate('failed'), ['per minute', small(`${formatCount(num(stats.deadLettered) + num(stats.discarded) + num(stats.kept))} died`)]],
   ]);
 }
 
@@ -152,7 +152,7 @@ function jobsTab(queue) {
 /** @param {Queue[]} queues */
 function deadLettersTab(queues) {
   const topic = queues[0].config.deadLetterTopic;
-  if (!topic) return noDeadLetterTopic(queues);
+  if (!topic) return queues[0].config.followsSubscriptions ? h(DeadLettersTab, { queues }) : noDeadLetterTopic(queues);
   if (topic === HIDDEN_TOPIC)
     return missingRole('You may not read the dead-letter topic, or see its name', 'TOPIC_READ', 'DEAD_LETTER_TOPIC');
   return may('TOPIC_READ', topic) ? h(DeadLettersTab, { queues }) : missingRole('You may not read these dead letters', 'TOPIC_READ', topic);

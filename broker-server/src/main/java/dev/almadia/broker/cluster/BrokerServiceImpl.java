@@ -95,8 +95,7 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
     this.damaged = new DamagedReplicas(parts);
     this.records = new RecoveryRecords(parts);
     this.coordinators = new CoordinatorTopic(parts);
-    this.impacts =
-        impacts;
+    this.impacts = impacts;
     this.joinRequests = new JoinRequests(parts);
   }
 

@@ -52,7 +52,8 @@ public final class ControlServices {
   }
 
   /** For brokers: internal port only. */
-  public static BindableService forBrokers(ControlParts parts, SegmentJobs segments, RetentionImpacts impacts) {
+  public static BindableService forBrokers(
+      ControlParts parts, SegmentJobs segments, RetentionImpacts impacts) {
     return new BrokerServiceImpl(parts, segments, impacts);
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
-import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.cluster.core.Operations;
 import dev.almadia.broker.cluster.core.health.AdvisoryRules;
 import dev.almadia.broker.cluster.core.health.ConfigRules;
@@ -15,6 +14,7 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -178,7 +178,12 @@ final class HealthQueries {
     return Async.watched(listQueues(listed, "", CallContext.detached(Caller.SYSTEM, limited)))
         .handle((done, thrown) -> {
           limited.close();
-          return QueueRules.apply(listed, image.queueGroups().size(), name -> Optional.ofNullable(image.topic(name)).filter(BuiltInRetention::isOf).isPresent(), context.wallMillis());
+          return QueueRules.apply(
+              listed,
+              image.queueGroups().size(),
+              name ->
+                  Optional.ofNullable(image.topic(name)).filter(BuiltInRetention::isOf).isPresent(),
+              context.wallMillis());
         });
   }
 

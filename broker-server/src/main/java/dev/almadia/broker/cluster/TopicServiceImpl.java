@@ -103,7 +103,11 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   private final SubjectBindings bindings;
   private final TopicDefaultsCalls defaults;
 
-  public TopicServiceImpl(ControlParts parts, CompactionCalls compaction, BackupCalls backup, RetentionImpacts impacts) {
+  public TopicServiceImpl(
+      ControlParts parts,
+      CompactionCalls compaction,
+      BackupCalls backup,
+      RetentionImpacts impacts) {
     this.restores = new TopicRestores(parts);
     this.marking = new StoreMarking(parts);
     this.backup = backup;
@@ -117,8 +121,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     this.verifier = new PartitionVerifier(parts, reports, compaction.jobs());
     this.trims =
         new PartitionTrims(parts.context(), parts.router(), parts.forwarder(), parts.partitions());
-    this.impacts =
-        impacts;
+    this.impacts = impacts;
     this.sums = new TopicSums(parts);
     this.topics = new TopicLookup(context);
   }

@@ -9,6 +9,7 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.metadata.core.topics.Ranking;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
@@ -160,6 +161,11 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
     GroupSummary summary =
         GroupDescriptions.summary(
             group, calls.coordinatorOf(group.getGroup()), broker.wallMillis());
+    if (RedriveGroups.ownerOf(group.getGroup(), broker.image()).isPresent()) {
+      // The coordinator reports an unknown lag for a group that has long been idle.
+      GroupSummary.Builder own = summary.toBuilder().setIsOfQueue(true);
+      return (lag == null ? own : own.setLag(LagSummary.getDefaultInstance())).build();
+    }
     return lag == null ? summary : summary.toBuilder().setLag(lag).build();
   }
 
@@ -308,6 +314,7 @@ public final class GroupServiceImpl extends GroupServiceGrpc.GroupServiceImplBas
 
   @Override
   public void deleteGroup(DeleteGroupRequest request, StreamObserver<DeleteGroupResponse> out) {
+    RedriveGroups.checkOrdinary(request.getGroup(), broker.image()).require();
     Answers.sendWhenDone(
         out,
         change(

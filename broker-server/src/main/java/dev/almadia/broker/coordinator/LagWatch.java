@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.metrics.GroupLagMeters;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -170,6 +171,10 @@ final class LagWatch {
       List<List<String>> batches = new ArrayList<>();
       int partitions = BATCH_PARTITIONS;
       for (GroupRecord group : listing.getGroupsList()) {
+        if (RedriveGroups.ownerOf(group.getGroup(), broker.image()).isPresent()) {
+          // No consumer reads for it, and its queue group reports the pending letters.
+          byGroup.put(group.getGroup(), LagSummary.getDefaultInstance());
+        }
         if (byGroup.containsKey(group.getGroup())) {
           continue;
         }

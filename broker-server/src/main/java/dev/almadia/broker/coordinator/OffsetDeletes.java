@@ -8,6 +8,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
   CompletableFuture<DeleteOffsetsResponse> delete(DeleteOffsetsRequest request, CallContext call) {
     CheckedGroupCalls.checkName("group", request.getGroup());
+    RedriveGroups.checkOrdinary(request.getGroup(), broker.image()).require();
     Features.check(Feature.KAFKA, broker.image()).require();
     groups.show(List.of(request.getTopic()));
     return new TopicLookup(broker)

@@ -12,6 +12,7 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.Positions;
@@ -74,6 +75,7 @@ final class OffsetResets {
   /** Resets the offsets, or only reports the changes in a dry run. */
   CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, Context call) {
     check(request);
+    RedriveGroups.checkOrdinary(request.getGroup(), broker.image()).require();
     groups.show(request.getTopicsList());
     OffsetChanges.checkRequestId(request, broker.image()).require();
     boolean isNew = request.getTopicsCount() > 0 || request.hasFromGroup();

@@ -652,7 +652,7 @@ public enum Metric {
       Kind.GAUGE,
       "almadia.queue.records",
       "records",
-      "Unfinished records in partitions led here; state is backlog, or its parts leased, waiting and dead",
+      "Unfinished records in partitions led here; state is backlog, its parts leased, waiting and dead, or kept for the dead jobs that a share group keeps",
       "group",
       "topic",
       "state"),

@@ -47,6 +47,8 @@ final class DeadLetters {
   private static final Logger LOG = LoggerFactory.getLogger(DeadLetters.class);
   private static final CallContext CALL = CallContext.detached(Caller.SYSTEM, Context.ROOT);
 
+  static final String LOST_REASON = "A failover lost the reason";
+
   /** After a crash, the rows of an open transaction wait this long. */
   private static final int TIMEOUT_MS = 10_000;
 
@@ -250,9 +252,7 @@ final class DeadLetters {
         header("__dlq.errors.offset", dead.row().offset()),
         header("__dlq.errors.group", facts.queue().name()),
         header("__dlq.errors.delivery.count", dead.row().deliveries()),
-        header(
-            "__dlq.errors.message",
-            dead.reason().isEmpty() ? "A failover lost the reason" : dead.reason()));
+        header("__dlq.errors.message", dead.reason().isEmpty() ? LOST_REASON : dead.reason()));
   }
 
   private static Header header(String key, Object value) {

@@ -67,6 +67,11 @@ final class JobHandler {
         });
   }
 
+  /** The token of the page that begins at a job. */
+  static String tokenOf(int partition, long offset) {
+    return partition + ":" + offset;
+  }
+
   /** It is not repeated after a lost answer, because it could end the next worker's lease. */
   CompletableFuture<ChangeJobResponse> change(ChangeJobRequest request, CallContext call) {
     return Async.ifAccepted(
@@ -155,7 +160,7 @@ final class JobHandler {
       } else if (page.getJobsCount() >= size
           || bytes >= JobListing.PAGE_BYTES
           || until.isExpired()) {
-        answer.complete(page.setNextPageToken(partition + ":" + offset).build());
+        answer.complete(page.setNextPageToken(tokenOf(partition, offset)).build());
       } else {
         next();
       }

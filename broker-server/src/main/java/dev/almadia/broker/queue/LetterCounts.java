@@ -239,11 +239,14 @@ final class LetterCounts {
           new Block(
               stretch.from(),
               stretch.to(),
-              new Pending(stretch.letters().stream()
-                  .map(DeadLetter::getTopic)
-                  .filter(topics::contains)
-                  .collect(Collectors.groupingBy(topic -> topic, Collectors.counting())),
-                  stretch.letters().stream().mapToLong(DeadLetter::getAppendTimeMs).reduce(Long.MAX_VALUE, Math::min)),
+              new Pending(
+                  stretch.letters().stream()
+                      .map(DeadLetter::getTopic)
+                      .filter(topics::contains)
+                      .collect(Collectors.groupingBy(topic -> topic, Collectors.counting())),
+                  stretch.letters().stream()
+                      .mapToLong(DeadLetter::getAppendTimeMs)
+                      .reduce(Long.MAX_VALUE, Math::min)),
               Math.max(stretch.bytes(), (stretch.to() - stretch.from()) * OFFSET_COST));
       cost += Math.max(READ_COST, block.cost);
       Map.Entry<Long, Block> before = known.lowerEntry(block.from);

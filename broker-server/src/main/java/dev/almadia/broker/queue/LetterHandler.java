@@ -5,6 +5,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -15,6 +16,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.codec.text.RedriveCursor;
+import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.ListDeadLettersRequest;
@@ -23,15 +25,18 @@ import dev.almadia.v1.Permission;
 import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
+import dev.almadia.v1.RedriveRequest;
+import dev.almadia.v1.RedriveResponse;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
- * Serves ListDeadLetters and RedriveDeadLetters. Any thread; nothing blocks.
+ * Serves ListDeadLetters, RedriveDeadLetters and Redrive. Any thread; nothing blocks.
  *
  * <p>All brokers forward redrives to the same one, where those of a group take turns. A second
  * redrive of a letter therefore finds the mark of the first.
@@ -59,12 +64,18 @@ final class LetterHandler {
   private final BrokerContext broker;
   private final QueueLookup lookup;
   private final Parts parts;
+  private final KeptJobs kept;
 
   /** By group, while it has redrives. Guarded by this. */
   private final Map<String, Turns> turns = new HashMap<>();
 
   LetterHandler(
-      Leaders leaders, QueueLookup lookup, LetterStore store, LetterRedrive.Reopener reopener) {
+      Leaders leaders,
+      QueueLookup lookup,
+      LetterStore store,
+      LetterRedrive.Reopener reopener,
+      KeptJobs kept) {
+    this.kept = kept;
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.lookup = lookup;
@@ -78,20 +89,17 @@ final class LetterHandler {
         .require();
   }
 
-  /** The group's dead-letter topic, which the caller may read; empty if it has none. */
-  private CompletableFuture<String> topicOf(
-      String group, CallContext call, MethodDescriptor<?, ?> method) {
+  /** Finds a group. Fails if it has a dead-letter topic that the caller may not read. */
+  private CompletableFuture<StoredQueueGroup> find(
+      String name, CallContext call, MethodDescriptor<?, ?> method) {
     return lookup
-        .find(group, call)
+        .find(name, call)
         .thenApply(image -> {
-          String topic =
-              Objects.requireNonNull(image.queueGroups().get(group))
-                  .getConfig()
-                  .getDeadLetterTopic();
-          if (!topic.isEmpty()) {
-            requireRead(topic, call, method);
+          StoredQueueGroup group = Objects.requireNonNull(image.queueGroups().get(name));
+          if (!group.getConfig().getDeadLetterTopic().isEmpty()) {
+            requireRead(group.getConfig().getDeadLetterTopic(), call, method);
           }
-          return topic;
+          return group;
         });
   }
 
@@ -99,19 +107,29 @@ final class LetterHandler {
       ListDeadLettersRequest request, CallContext call) {
     PageBytes.checkSize(request.getPageSize());
     var method = QueueServiceGrpc.getListDeadLettersMethod();
-    return topicOf(request.getGroup(), call, method)
-        .thenCompose(topic ->
-            topic.isEmpty()
-                ? CompletableFuture.completedFuture(ListDeadLettersResponse.getDefaultInstance())
-                : parts
-                    .store
-                    .open(request.getGroup(), topic)
-                    .thenCompose(log -> list(log, request))
-                    // The right may have gone during the reads.
-                    .thenApply(page -> {
-                      requireRead(topic, call, method);
-                      return page;
-                    }));
+    return find(request.getGroup(), call, method)
+        .thenCompose(group -> {
+          if (QueueImage.keepsDead(group.getConfig())) {
+            return kept.list(group, request.getPageToken(), sizeOf(request), call);
+          }
+          String topic = group.getConfig().getDeadLetterTopic();
+          if (topic.isEmpty()) {
+            return CompletableFuture.completedFuture(ListDeadLettersResponse.getDefaultInstance());
+          }
+          return parts
+              .store
+              .open(request.getGroup(), topic)
+              .thenCompose(log -> list(log, request))
+              // The right may have gone during the reads.
+              .thenApply(page -> {
+                requireRead(topic, call, method);
+                return page;
+              });
+        });
+  }
+
+  private static int sizeOf(ListDeadLettersRequest request) {
+    return request.getPageSize() == 0 ? PAGE_DEFAULT : Math.min(PAGE_MAX, request.getPageSize());
   }
 
   private CompletableFuture<ListDeadLettersResponse> list(
@@ -133,8 +151,7 @@ final class LetterHandler {
       this.log = log;
       this.cursors = cursors;
       this.walk = new LetterWalk(log, request.getPageToken(), false);
-      this.size =
-          request.getPageSize() == 0 ? PAGE_DEFAULT : Math.min(PAGE_MAX, request.getPageSize());
+      this.size = sizeOf(request);
     }
 
     CompletableFuture<ListDeadLettersResponse> fill() {
@@ -173,10 +190,20 @@ final class LetterHandler {
   CompletableFuture<RedriveDeadLettersResponse> redrive(
       RedriveDeadLettersRequest request, CallContext call) {
     String group = request.getGroup();
-    return Async.ifAccepted(
-            check(request),
-            ok -> topicOf(group, call, QueueServiceGrpc.getRedriveDeadLettersMethod()))
-        .thenCompose(topic -> {
+    var method = QueueServiceGrpc.getRedriveDeadLettersMethod();
+    return Async.ifAccepted(check(request), ok -> find(group, call, method))
+        .thenCompose(found -> {
+          if (QueueImage.keepsDead(found.getConfig())) {
+            return kept.redrive(found, request, call);
+          }
+          if (request.getIdsList().stream().anyMatch(id -> !id.getTopic().isEmpty())) {
+            return Async.refused(
+                Errors.invalid(
+                    "ids.topic",
+                    "set",
+                    "is only for the kept jobs of a share group; list the dead letters again"));
+          }
+          String topic = found.getConfig().getDeadLetterTopic();
           if (topic.isEmpty()) {
             return Async.refused(
                 Errors.invalid(
@@ -184,20 +211,61 @@ final class LetterHandler {
                     group,
                     "has no dead-letter topic; 'almadia queues alter --dead-letter' sets one"));
           }
-          int owner = call.hop() == Hop.FORWARDED ? broker.brokerId() : owner();
-          if (owner != broker.brokerId()) {
-            return leaders
-                .forwarder()
-                .unary(
-                    Forwarder.Destination.of(owner).onBehalfOf(call.caller()),
-                    QueueServiceGrpc.getRedriveDeadLettersMethod(),
-                    request,
-                    Forwarder.Effect.WRITE,
-                    call.deadline());
-          }
           // The ends are from before the wait, or a double click would take second deaths.
-          return parts.store.open(group, topic).thenCompose(log -> enqueue(log, request, call));
+          return atOwner(
+              method,
+              request,
+              call,
+              () ->
+                  parts
+                      .store
+                      .open(group, topic)
+                      .thenCompose(log -> enqueue(group, () -> redrive(log, request, call))));
         });
+  }
+
+  /** Reopens jobs by their offsets, and marks their pending letters. */
+  CompletableFuture<RedriveResponse> redriveOffsets(RedriveRequest request, CallContext call) {
+    String group = request.getGroup();
+    return Async.ifAccepted(
+            QueueChecks.check(request),
+            ok -> lookup.find(group, request.getTopic(), List.of(request.getPartition()), call))
+        .thenCompose(queue -> {
+          String topic = queue.config().getDeadLetterTopic();
+          if (broker.image().topic(topic) == null) {
+            return parts.reopener.reopen(request, call);
+          }
+          return atOwner(
+              QueueServiceGrpc.getRedriveMethod(),
+              request,
+              call,
+              () ->
+                  parts
+                      .store
+                      .open(group, topic)
+                      .thenCompose(log -> {
+                        OffsetRedrive redrive = new OffsetRedrive(parts, log, request, call);
+                        return redrive.search().thenCompose(found -> enqueue(group, redrive::run));
+                      }));
+        });
+  }
+
+  private <Q, R> CompletableFuture<R> atOwner(
+      MethodDescriptor<Q, R> method,
+      Q request,
+      CallContext call,
+      Supplier<CompletableFuture<R>> here) {
+    int owner = call.hop() == Hop.FORWARDED ? broker.brokerId() : owner();
+    return owner == broker.brokerId()
+        ? here.get()
+        : leaders
+            .forwarder()
+            .unary(
+                Forwarder.Destination.of(owner).onBehalfOf(call.caller()),
+                method,
+                request,
+                Forwarder.Effect.WRITE,
+                call.deadline());
   }
 
   private CompletableFuture<RedriveDeadLettersResponse> redrive(
@@ -234,14 +302,14 @@ final class LetterHandler {
         .orElse(broker.brokerId());
   }
 
-  private synchronized CompletableFuture<RedriveDeadLettersResponse> enqueue(
-      LetterStore.Log log, RedriveDeadLettersRequest request, CallContext call) {
+  private synchronized <R> CompletableFuture<R> enqueue(
+      String group, Supplier<CompletableFuture<R>> redrive) {
     Turns ofGroup =
         turns.computeIfAbsent(
-            request.getGroup(),
+            group,
             none -> new Turns("redrives of a queue group", Async.timer(broker), 1, TURNS_MAX));
-    var response = ofGroup.run(() -> redrive(log, request, call));
-    Async.whenDone(response, (answer, thrown) -> forgetIfIdle(request.getGroup()));
+    var response = ofGroup.run(redrive);
+    Async.whenDone(response, (answer, thrown) -> forgetIfIdle(group));
     return response;
   }
 

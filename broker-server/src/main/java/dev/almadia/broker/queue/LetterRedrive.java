@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.SafeText;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -171,7 +172,11 @@ final class LetterRedrive {
     }
   }
 
-  private static String nameOf(String topic, int partition, long offset) {
+  static String noRoomFor(String job) {
+    return "The queue has no room for " + job + "; start workers or raise max_open, and try again";
+  }
+
+  static String nameOf(String topic, int partition, long offset) {
     return SafeText.of(topic) + "/" + partition + "@" + offset;
   }
 
@@ -180,11 +185,15 @@ final class LetterRedrive {
   }
 
   /** A topic that was created after the letter has other records at its offsets. */
-  private boolean mayHaveOriginal(DeadLetter letter) {
-    QueueImage queue = QueueImage.find(parts.broker().image(), log.group(), letter.getTopic());
+  static boolean mayHaveOriginal(MetadataImage image, String group, DeadLetter letter) {
+    QueueImage queue = QueueImage.find(image, group, letter.getTopic());
     return queue != null
         && letter.getPartition() < queue.topic().partitions().size()
         && queue.topic().createTimeMs() <= letter.getAppendTimeMs();
+  }
+
+  private boolean mayHaveOriginal(DeadLetter letter) {
+    return mayHaveOriginal(parts.broker().image(), log.group(), letter);
   }
 
   /** Precedes each step. The marks of a step that has reopened jobs are stored in any case. */
@@ -335,10 +344,7 @@ final class LetterRedrive {
         }
         case REDRIVE_OUTCOME_LATER, REDRIVE_OUTCOME_UNSPECIFIED, UNRECOGNIZED -> {
           lacksRoom = true;
-          leave(
-              "The queue has no room for "
-                  + originalOf(letter)
-                  + "; start workers or raise max_open, and try again");
+          leave(noRoomFor(originalOf(letter)));
           return;
         }
       }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
-import dev.almadia.broker.partition.log.RedriveFence;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
@@ -15,8 +14,10 @@ import dev.almadia.broker.partition.core.queue.Leasing;
 import dev.almadia.broker.partition.core.queue.QueueFacts;
 import dev.almadia.broker.partition.core.queue.QueueLeader;
 import dev.almadia.broker.partition.core.queue.QueueState;
+import dev.almadia.broker.partition.core.queue.QueueSums;
 import dev.almadia.broker.partition.core.queue.StepDraft;
 import dev.almadia.broker.partition.core.transaction.Handles;
+import dev.almadia.broker.partition.log.RedriveFence;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReadPool;
@@ -87,7 +88,10 @@ final class LocalLanes {
           settle(lane, request.getSettle(), request.getAllOrNone()).thenApply(answer::setSettled);
       case REDRIVE ->
           claim(lane)
-              .thenCompose(ok -> redrive(lane, request.getRedrive().getOffsetsList()))
+              .thenCompose(ok ->
+                  request.getOnlyKept()
+                      ? redriveKept(lane, request.getRedrive().getOffsetsList())
+                      : redrive(lane, request.getRedrive().getOffsetsList()))
               .thenApply(answer::setRedriven);
       case WATCH_MS ->
           lane.watch(request.getWatchMs(), request.getKnowsLast()).thenApply(ok -> answer);
@@ -182,6 +186,15 @@ final class LocalLanes {
     });
   }
 
+  /** It needs no read, because a kept row has its key. */
+  private static CompletableFuture<RedriveResponse> redriveKept(
+      QueueLane lane, List<Long> offsets) {
+    return lane.inStep(step ->
+        RedriveResponse.newBuilder()
+            .addAllOutcomes(offsets.stream().map(step::redriveKept).toList())
+            .build());
+  }
+
   private CompletableFuture<RedriveResponse> redrive(QueueLane lane, List<Long> offsets) {
     // A read starts again after each wait for the object store, and keeps what it has found.
     Map<Long, Optional<Integer>> keys = new HashMap<>();
@@ -205,17 +218,18 @@ final class LocalLanes {
       QueueLane lane, List<Long> offsets, Map<Long, Optional<Integer>> keys) {
     RedriveFence fence = lane.partition.queues().fence();
     long trimmedBefore = fence.beginRedrive();
-    return lane.inStep(step -> {
-          RedriveResponse.Builder answer = RedriveResponse.newBuilder();
-          for (long offset : offsets) {
-            answer.addOutcomes(
-                keys.getOrDefault(offset, Optional.empty())
-                    .filter(_ -> offset >= trimmedBefore)
-                    .map(key -> step.redrive(offset, key))
-                    .orElse(RedriveOutcome.REDRIVE_OUTCOME_GONE));
-          }
-          return answer.build();
-        })
+    return lane.inStep(
+            step -> {
+              RedriveResponse.Builder answer = RedriveResponse.newBuilder();
+              for (long offset : offsets) {
+                answer.addOutcomes(
+                    keys.getOrDefault(offset, Optional.empty())
+                        .filter(_ -> offset >= trimmedBefore)
+                        .map(key -> step.redrive(offset, key))
+                        .orElse(RedriveOutcome.REDRIVE_OUTCOME_GONE));
+              }
+              return answer.build();
+            })
         .whenComplete((_, _) -> fence.endRedrive());
   }
 
@@ -302,7 +316,7 @@ final class LocalLanes {
         () -> {
           GroupView view = lane.view();
           QueueStats.Builder stats = report.getStats().toBuilder();
-          long offset = Math.max(report.getOldestOffset(), view.logStartOffset());
+          long offset = Math.max(QueueSums.backlogOffset(report), view.logStartOffset());
           if (offset == report.getNextOffset()) {
             // Kafka's markers and aborted records are no work.
             long visible =

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
+import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.queue.QueueState;
+import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.retention.QueueHolds;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import java.util.stream.Collectors;
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
-import dev.almadia.broker.partition.log.LocalPartitions;
-import java.util.Map;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import java.util.OptionalLong;
-import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.partition.retention.QueueHolds;
-import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.internal.v1.QueueStart;
-import dev.almadia.broker.partition.core.queue.QueueState;
 import dev.almadia.codec.text.RedriveCursor;
+import dev.almadia.internal.v1.QueueStart;
 import dev.almadia.internal.v1.StoredQueueGroup;
-import dev.almadia.broker.metadata.core.TopicImage;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Finds the records of led partitions that queues still need: unfinished jobs and pending dead
@@ -68,7 +68,8 @@ public final class NeededRecords implements QueueHolds {
   /** A queue without a state in this partition has finished nothing since its start. */
   private long firstUnfinished(QueueImage queue, PartitionImage partition) {
     QueueStart start = queue.start(partition.partition());
-    QueueState applied = partitions.get(partition.raftGroupId()).queues().applied().get(start.getId());
+    QueueState applied =
+        partitions.get(partition.raftGroupId()).queues().applied().get(start.getId());
     return applied == null ? start.getOffset() : applied.oldestOffset();
   }
 
@@ -114,7 +115,8 @@ public final class NeededRecords implements QueueHolds {
         .thenCompose(log ->
             letters
                 .cursors(log)
-                .thenCompose(cursors -> search(log, partition, cursors.get(partition), 0, READS_MAX)));
+                .thenCompose(
+                    cursors -> search(log, partition, cursors.get(partition), 0, READS_MAX)));
   }
 
   /** Other records share the topic, so an offset without a mark need not be a letter. */
@@ -130,6 +132,7 @@ public final class NeededRecords implements QueueHolds {
         .thenCompose(stretch ->
             stretch.letters().isEmpty()
                 ? search(log, partition, cursor, stretch.to(), readsLeft - 1)
-                : CompletableFuture.completedFuture(stretch.letters().getFirst().getId().getOffset()));
+                : CompletableFuture.completedFuture(
+                    stretch.letters().getFirst().getId().getOffset()));
   }
 }

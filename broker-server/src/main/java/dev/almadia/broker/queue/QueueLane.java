@@ -239,6 +239,7 @@ final class QueueLane {
         memory.openMax(config),
         Features.isUsed(Feature.PARKED_JOBS, broker.image()) ? memory.parkedMax(config) : 0,
         Features.isUsed(Feature.ISOLATED_JOBS, broker.image()),
+        Features.isUsed(Feature.KEPT_JOBS, broker.image()),
         view.logStartOffset(),
         partition.stableEnd(view),
         broker.wallMillis(),
@@ -382,7 +383,8 @@ final class QueueLane {
     QueueChange change = step.end();
     for (RowRun run : change == null ? List.<RowRun>of() : change.getSteps(0).getRunsList()) {
       if (run.getState() == RowState.ROW_STATE_UNSPECIFIED
-          || run.getState() == RowState.ROW_STATE_PARKED) {
+          || run.getState() == RowState.ROW_STATE_PARKED
+          || run.getState() == RowState.ROW_STATE_KEPT) {
         window.drop(
             run.getOffset(),
             run.getOffset() + run.getCount(),

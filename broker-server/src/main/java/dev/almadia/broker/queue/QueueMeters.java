@@ -132,7 +132,9 @@ final class QueueMeters {
             "waiting",
             QueueStats::getWaiting,
             "dead",
-            QueueStats::getDead));
+            QueueStats::getDead,
+            "kept",
+            QueueStats::getKept));
     sum(
         name,
         series,

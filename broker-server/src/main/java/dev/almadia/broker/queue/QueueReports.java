@@ -152,7 +152,9 @@ final class QueueReports {
                         .forEach(one -> hideTarget(one.getStatsBuilder()));
                   }
                   if (!counts.get(i).isRefused()) {
-                    info.setDeadLetters(counts.get(i).value().byTopic().getOrDefault(info.getTopic(), 0L));
+                    info.setDeadLetters(
+                        counts.get(i).value().byTopic().getOrDefault(info.getTopic(), 0L)
+                            + info.getStats().getKept());
                   }
                 }
               }

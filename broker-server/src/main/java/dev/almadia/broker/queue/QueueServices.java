@@ -6,11 +6,7 @@ import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.topics.QueueChecks;
-import dev.almadia.broker.partition.core.queue.QueueState;
-import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.routing.Async;
@@ -23,7 +19,6 @@ import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
 import dev.almadia.internal.v1.LaneName;
 import dev.almadia.internal.v1.QueueLaneServiceGrpc;
-import dev.almadia.internal.v1.QueueStart;
 import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.ListQueueGroupsRequest;
 import dev.almadia.v1.ListQueueGroupsResponse;
@@ -42,7 +37,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** The part of a broker that is about queue groups. Made once, before the broker starts. */
@@ -82,7 +76,10 @@ public final class QueueServices implements KafkaQueueCalls {
     receiving = new ReceiveHandler(leaders, calls, lookup, settling);
     LetterStore store = new LetterStore(reads, positions, groups);
     holds = new NeededRecords(broker, parts.partitions(), store);
-    letters = new LetterHandler(leaders, lookup, store, this::redrive);
+    KeptJobs kept = new KeptJobs(broker, jobs, (request, call) -> reopen(request, true, call));
+    letters =
+        new LetterHandler(
+            leaders, lookup, store, (request, call) -> reopen(request, false, call), kept);
     reports = new QueueReports(broker, calls, lookup, new LetterCounts(broker, store));
     lanes.start();
   }
@@ -170,7 +167,8 @@ public final class QueueServices implements KafkaQueueCalls {
   /**
    * It is not repeated after a lost answer, because a worker may have finished the records again.
    */
-  private CompletableFuture<RedriveResponse> redrive(RedriveRequest request, CallContext call) {
+  private CompletableFuture<RedriveResponse> reopen(
+      RedriveRequest request, boolean onlyKept, CallContext call) {
     return Async.ifAccepted(
             QueueChecks.check(request),
             ok ->
@@ -181,6 +179,7 @@ public final class QueueServices implements KafkaQueueCalls {
                 CallLaneRequest.newBuilder()
                     .setLane(queue.lane(request.getPartition()))
                     .setRedrive(request)
+                    .setOnlyKept(onlyKept)
                     .build(),
                 leaders.budget(call.deadline()),
                 Retryable::is,
@@ -200,7 +199,7 @@ public final class QueueServices implements KafkaQueueCalls {
         .addMethod(QueueServiceGrpc.getListDeadLettersMethod(), Answers.unary(letters::list))
         .addMethod(QueueServiceGrpc.getRedriveDeadLettersMethod(), Answers.unary(letters::redrive))
         .addMethod(QueueServiceGrpc.getResetQueueMethod(), Answers.unary(admin::reset))
-        .addMethod(QueueServiceGrpc.getRedriveMethod(), Answers.unary(this::redrive))
+        .addMethod(QueueServiceGrpc.getRedriveMethod(), Answers.unary(letters::redriveOffsets))
         .addMethod(QueueServiceGrpc.getListJobsMethod(), Answers.unary(jobs::list))
         .addMethod(QueueServiceGrpc.getChangeJobMethod(), Answers.unary(jobs::change))
         .build();

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import dev.almadia.broker.coordinator.GroupCalls;
-import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.backup.BackupServices;
 import dev.almadia.broker.cluster.BatchLosses;
 import dev.almadia.broker.cluster.CatchUpCheck;
@@ -16,6 +14,7 @@ import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.FileBudget;
 import dev.almadia.broker.config.Version;
+import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.GroupRewinds;
 import dev.almadia.broker.coordinator.GroupServiceImpl;
 import dev.almadia.broker.coordinator.GroupServices;
@@ -31,6 +30,7 @@ import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.log.LastEntries;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.retention.GroupHolds;
+import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.partition.retention.RetentionLoop;
 import dev.almadia.broker.partition.scrub.Scrub;
 import dev.almadia.broker.partition.segment.CompactionCalls;
@@ -190,7 +190,8 @@ public final class BrokerServices implements AutoCloseable {
     return service -> partitions == 0 ? service : ServerInterceptors.intercept(service, firstUse);
   }
 
-  private static GroupHolds groupHolds(RunningBroker running, GroupCalls groups, QueueServices queues) {
+  private static GroupHolds groupHolds(
+      RunningBroker running, GroupCalls groups, QueueServices queues) {
     return new GroupHolds(name -> groups.read(name, null), running::nanoTime)
         .withQueues(queues.holds()::firstUnfinishedOf);
   }

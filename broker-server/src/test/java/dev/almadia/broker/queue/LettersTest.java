@@ -15,11 +15,14 @@ import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.DeleteGroupRequest;
+import dev.almadia.v1.DeleteOffsetsRequest;
+import dev.almadia.v1.DeleteQueueGroupRequest;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetQueueGroupRequest;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.ListDeadLettersResponse;
+import dev.almadia.v1.ListGroupsRequest;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.QueueConfig;
@@ -27,6 +30,10 @@ import dev.almadia.v1.QueueInfo;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
+import dev.almadia.v1.RedriveOutcome;
+import dev.almadia.v1.RedriveRequest;
+import dev.almadia.v1.ResetOffsetsRequest;
+import dev.almadia.v1.SettleAction;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TrimPartitionRequest;
 import java.nio.file.Path;
@@ -264,9 +271,83 @@ class LettersTest {
     var get = GetCommittedOffsetsRequest.newBuilder().setGroup("marks.redrive").build();
     assertThat(groups().getCommittedOffsets(get).getOffsets(0).getNote())
         .isEqualTo("done from 1: 14");
+  }
 
-    groups().deleteGroup(DeleteGroupRequest.newBuilder().setGroup("marks.redrive").build());
-    assertThat(offsets(queue)).hasSize(6);
+  @Test
+  void theMarksCannotBeDeletedOrResetWhileTheirQueueUsesThem() {
+    QueueCalls queue = queue("own", 1);
+    forge(queue, 3);
+    redriveAll(queue, true);
+    var delete = DeleteGroupRequest.newBuilder().setGroup("own.redrive").build();
+    var forget = DeleteOffsetsRequest.newBuilder().setGroup("own.redrive").setTopic("own.dead");
+    var reset = ResetOffsetsRequest.newBuilder().setGroup("own.redrive");
+    reset.getPositionBuilder().getEarliestBuilder();
+
+    assertThatThrownBy(() -> groups().deleteGroup(delete))
+        .hasMessageContaining("belongs to a queue");
+    assertThatThrownBy(() -> groups().deleteOffsets(forget.build()))
+        .hasMessageContaining("belongs to a queue");
+    assertThatThrownBy(() -> groups().resetOffsets(reset.build()))
+        .hasMessageContaining("belongs to a queue");
+    assertThat(offsets(queue)).isEmpty();
+    var list = ListGroupsRequest.newBuilder().setFilter("own.redrive").build();
+    assertThat(groups().listGroups(list).getGroups(0).getIsOfQueue()).isTrue();
+
+    queue.stub().deleteQueueGroup(DeleteQueueGroupRequest.newBuilder().setGroup("own").build());
+    groups().deleteGroup(delete);
+  }
+
+  @Test
+  void aJobThatIsRedrivenByOffsetLeavesNoPendingLetter() {
+    QueueCalls queue = queue("once", 2);
+    queue.produce(1, "a", "b", "c");
+    kill(queue, 2);
+    queue.settle(queue.take(1).get(0), SETTLE_ACTION_ACCEPT);
+    assertThat(offsets(queue)).containsExactly(0L, 1L);
+    var request =
+        RedriveRequest.newBuilder()
+            .setGroup("once")
+            .setTopic("once")
+            .setPartition(1)
+            .addAllOffsets(List.of(2L, 1L, 1L, 9L));
+
+    assertThat(at(3, "once").stub().redrive(request.build()).getOutcomesList())
+        .containsExactly(
+            RedriveOutcome.REDRIVE_OUTCOME_REOPENED,
+            RedriveOutcome.REDRIVE_OUTCOME_REOPENED,
+            RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED,
+            RedriveOutcome.REDRIVE_OUTCOME_GONE);
+    queue.settle(queue.take(2), SETTLE_ACTION_ACCEPT, ByteString.EMPTY);
+
+    assertThat(offsets(queue)).containsExactly(0L);
+    redriveAll(queue, false);
+    assertThat(QueueCalls.values(queue.poll().getRecordsList())).containsExactly("a");
+  }
+
+  @Test
+  void theKeptJobsOfAShareGroupAreItsLettersUntilItHasATopicForThem() {
+    QueueCalls queue = queue("kept", 2);
+    queue.update(
+        QueueConfig.newBuilder()
+            .setDeadLetterTopic("")
+            .setFollowsSubscriptions(true)
+            .setMaxDeliveries(1));
+    queue.produce(0, "a", "b");
+    queue.produce(1, "c");
+    queue.settle(queue.take(3), SettleAction.SETTLE_ACTION_RELEASE, ByteString.EMPTY);
+    assertThat(letters(queue, 2))
+        .extracting(DeadLetter::getReason)
+        .containsExactly("no good", "no good", "no good");
+
+    assertThat(redrive(queue, some(queue, 1)).getReopenedList()).containsExactly("kept/0@1");
+    queue.settle(queue.take(1).get(0), SETTLE_ACTION_ACCEPT);
+    assertThat(redrive(queue, some(queue, 1)).getSkipped()).isEqualTo(1);
+
+    queue.update(QueueConfig.newBuilder().setDeadLetterTopic("kept.dead"));
+    await().until(() -> queue.stats().getDeadLettered() == 2);
+    assertThat(letters(queue, 2))
+        .extracting(one -> one.getValue().toStringUtf8())
+        .containsExactly("a", "c");
   }
 
   @Test

@@ -8,7 +8,6 @@ import static dev.almadia.v1.SettleAction.SETTLE_ACTION_RELEASE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.almadia.v1.UpdateTopicRequest;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.coordinator.TransactionCalls;
 import dev.almadia.broker.server.TestCluster;
@@ -27,6 +26,7 @@ import dev.almadia.v1.QueueInfo;
 import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.ReceiveResponse;
 import dev.almadia.v1.Topic;
+import dev.almadia.v1.UpdateTopicRequest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -76,6 +76,7 @@ final class GroupCleanupCommands {
                   admin.monitoring().groups(filter),
                   one ->
                       one.getState() == GroupState.GROUP_STATE_EMPTY
+                          && !one.getIsOfQueue()
                           && (one.getLag().getIdleMs()
                                   >= Math.max(idleFor.toMillis(), LISTED_IDLE_MS_MIN)
                               || isIdle(groups, one.getGroup(), beforeMs)))

@@ -42,7 +42,9 @@ final class GroupTables {
   }
 
   private static String state(GroupSummary group) {
-    return state(group.getState()) + (group.getKafkaProtocolType().isEmpty() ? "" : " (Kafka)");
+    return group.getIsOfQueue()
+        ? "owned by a queue"
+        : state(group.getState()) + (group.getKafkaProtocolType().isEmpty() ? "" : " (Kafka)");
   }
 
   private static String word(String name, String prefix) {

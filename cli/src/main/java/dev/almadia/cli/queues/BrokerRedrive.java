@@ -4,6 +4,7 @@ package dev.almadia.cli.queues;
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.client.QueueAdmin;
 import dev.almadia.codec.text.RedriveCursor;
+import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
 import java.time.Duration;
@@ -31,13 +32,11 @@ final class BrokerRedrive {
     return advice;
   }
 
-  void some(List<Place> letters, Consumer<String> onReopened) {
+  void some(List<DeadLetterId> letters, Consumer<String> onReopened) {
     for (int from = 0; from < letters.size(); from += RedriveCursor.WINDOW) {
       RedriveDeadLettersRequest.Builder request = base.toBuilder();
-      letters
-          .subList(from, Math.min(letters.size(), from + RedriveCursor.WINDOW))
-          .forEach(
-              one -> request.addIdsBuilder().setPartition(one.partition()).setOffset(one.offset()));
+      request.addAllIds(
+          letters.subList(from, Math.min(letters.size(), from + RedriveCursor.WINDOW)));
       RedriveDeadLettersResponse answer = call(request);
       answer.getReopenedList().forEach(onReopened);
       countLeft(answer);

@@ -45,14 +45,15 @@ final class DeadLettersCommand extends AdminCommand {
     output().list(list, list.getDeadLettersList(), QueueTables.letters(list));
     Paging.sayIfMore(console, list.getNextPageToken());
     String name = ShellWords.quote(group);
-    if (list.getDeadLetterTopic().isEmpty()) {
+    if (list.getDeadLettersCount() > 0) {
+      console.hint(
+          "deliver some or all again with: almadia queues redrive " + name + " [LETTER...]");
+    } else if (list.getDeadLetterTopic().isEmpty()
+        && !admin.queues().get(group).getConfig().getFollowsSubscriptions()) {
       console.say(
           "the group discards dead records; keep them with: almadia queues alter "
               + name
               + " --dead-letter TOPIC");
-    } else if (list.getDeadLettersCount() > 0) {
-      console.hint(
-          "deliver some or all again with: almadia queues redrive " + name + " [LETTER...]");
     }
     return ExitCode.OK;
   }

@@ -54,7 +54,9 @@ final class QueueTables {
         .row(
             "dead-letter topic",
             config.getDeadLetterTopic().isEmpty()
-                ? "none; dead records are discarded"
+                ? config.getFollowsSubscriptions()
+                    ? "none; records that use up their deliveries are kept"
+                    : "none; dead records are discarded"
                 : config.getDeadLetterTopic())
         .row("key order", config.getKeyOrder() ? "yes" : "no")
         .row("scheduled", config.getScheduled() ? "yes" : "no")
@@ -209,7 +211,8 @@ final class QueueTables {
             .withOptional("DELIVERIES", "KEY", "VALUE");
     for (var letter : list.getDeadLettersList()) {
       table.row(
-          new Place(letter.getId().getPartition(), letter.getId().getOffset()),
+          (letter.getId().getTopic().isEmpty() ? "" : text(letter.getId().getTopic()) + "/")
+              + new Place(letter.getId().getPartition(), letter.getId().getOffset()),
           time(letter.getAppendTimeMs()),
           text(letter.getTopic()) + "/" + new Place(letter.getPartition(), letter.getOffset()),
           Units.count(letter.getDeliveryCount()),

@@ -18,6 +18,7 @@ import dev.almadia.client.Reader;
 import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.CommittedOffset;
+import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.PartitionOffset;
 import dev.almadia.v1.Position;
@@ -62,7 +63,7 @@ final class RedriveCommand extends ClientCommand {
       index = "1..*",
       paramLabel = "LETTER",
       description =
-          "Only these: PARTITION@OFFSET, as 'queues dead-letters' shows it (default: all)")
+          "Only these: [TOPIC/]PARTITION@OFFSET, as 'queues dead-letters' shows it (default: all)")
   private List<String> named = new ArrayList<>();
 
   @Option(
@@ -84,28 +85,19 @@ final class RedriveCommand extends ClientCommand {
 
   @Mixin private DryRunOption planned;
 
-  private List<Place> selected = List.of();
+  private List<DeadLetterId> selected = List.of();
   private final Tally<Redriver.Result> tally = new Tally<>(Redriver.Result.class);
 
   @Override
   public Integer call() {
-    selected = named.stream().map(Place::parse).distinct().toList();
+    selected = named.stream().map(RedriveCommand::idOf).distinct().toList();
     try (AlmadiaClient client = global.connect()) {
       QueueGroup found = client.admin().queues().get(group);
       String topic = found.getConfig().getDeadLetterTopic();
-      if (topic.isEmpty()) {
-        throw new CliException(
-            ExitCode.PRECONDITION,
-            "queue group '"
-                + group
-                + "' has no dead-letter topic; set one with: almadia queues alter "
-                + ShellWords.quote(group)
-                + " --dead-letter TOPIC");
-      }
-      // A broker for development would create a deleted topic when asked for its offsets.
-      var _ = client.admin().getTopic(topic);
-      if (republishes || consumerGroup != null || planned.dryRun || !maybeLeaveToBroker(client)) {
-        runHere(client, found);
+      if (topic.isEmpty() && found.getConfig().getFollowsSubscriptions()) {
+        redriveKept(client, found);
+      } else {
+        redriveLetters(client, found);
       }
     }
     tally.print(output());
@@ -115,6 +107,51 @@ final class RedriveCommand extends ClientCommand {
     return planned.dryRun || tally.get(Redriver.Result.LEFT) == 0
         ? ExitCode.OK
         : ExitCode.PARTLY_DONE;
+  }
+
+  private static DeadLetterId idOf(String name) {
+    int slash = name.indexOf('/');
+    Place place = Place.parse(name.substring(slash + 1));
+    return DeadLetterId.newBuilder()
+        .setTopic(name.substring(0, Math.max(0, slash)))
+        .setPartition(place.partition())
+        .setOffset(place.offset())
+        .build();
+  }
+
+  /** A kept job has no copy and no mark, so the options about those change nothing. */
+  private void redriveKept(AlmadiaClient client, QueueGroup found) {
+    if (planned.dryRun) {
+      long kept =
+          found.getQueuesList().stream().mapToLong(queue -> queue.getStats().getKept()).sum();
+      LongStream.range(0, selected.isEmpty() ? kept : Math.min(kept, selected.size()))
+          .forEach(_ -> tally.add(Redriver.Result.LEFT));
+    } else if (!maybeLeaveToBroker(client)) {
+      throw new CliException(
+          ExitCode.PRECONDITION, "these brokers keep no dead jobs; upgrade them");
+    }
+  }
+
+  private void redriveLetters(AlmadiaClient client, QueueGroup found) {
+    String topic = found.getConfig().getDeadLetterTopic();
+    if (selected.stream().anyMatch(id -> !id.getTopic().isEmpty())) {
+      throw CliException.usage(
+          "a dead letter of this group is PARTITION@OFFSET, as in the column LETTER of 'queues dead-letters'");
+    }
+    if (topic.isEmpty()) {
+      throw new CliException(
+          ExitCode.PRECONDITION,
+          "queue group '"
+              + group
+              + "' has no dead-letter topic; set one with: almadia queues alter "
+              + ShellWords.quote(group)
+              + " --dead-letter TOPIC");
+    }
+    // A broker for development would create a deleted topic when asked for its offsets.
+    var _ = client.admin().getTopic(topic);
+    if (republishes || consumerGroup != null || planned.dryRun || !maybeLeaveToBroker(client)) {
+      runHere(client, found);
+    }
   }
 
   private boolean maybeLeaveToBroker(AlmadiaClient client) {
@@ -139,7 +176,8 @@ final class RedriveCommand extends ClientCommand {
 
   private void runHere(AlmadiaClient client, QueueGroup found) {
     String topic = found.getConfig().getDeadLetterTopic();
-    List<Integer> partitions = selected.stream().map(Place::partition).distinct().toList();
+    List<Integer> partitions =
+        selected.stream().map(DeadLetterId::getPartition).distinct().toList();
     // Records that die again come after these ends, and wait for the next run.
     List<ResolvedOffset> ends =
         client.admin().resolveOffsets(topic, partitions, OffsetRange.end().position());
@@ -151,8 +189,8 @@ final class RedriveCommand extends ClientCommand {
         run.all();
       }
       selected.stream()
-          .filter(place -> place.partition() == end.getPartition())
-          .mapToLong(Place::offset)
+          .filter(id -> id.getPartition() == end.getPartition())
+          .mapToLong(DeadLetterId::getOffset)
           .sorted()
           .forEach(run::one);
     }

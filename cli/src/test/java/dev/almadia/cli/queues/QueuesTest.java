@@ -25,6 +25,7 @@ import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.QueueEmptyReason;
 import dev.almadia.v1.QueueStats;
 import dev.almadia.v1.Record;
+import dev.almadia.v1.UpdateQueueGroupRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -561,5 +562,26 @@ class QueuesTest {
     assertThat(run("queues redrive # --republish").err()).contains("newer value");
     assertThat(run("queues redrive # --skip-gone").succeeds().out()).isEqualTo("1 skipped\n");
     assertThat(stats().getBacklog()).isZero();
+  }
+
+  @Test
+  void theKeptJobsOfAShareGroupAreListedAndRedriven() {
+    create("--max-deliveries 1 --max-open 1", "a", "b", "c");
+    var share = UpdateQueueGroupRequest.newBuilder().setGroup(name);
+    share.getConfigBuilder().setFollowsSubscriptions(true);
+    client.admin().queues().update(share.build());
+    IntStream.range(0, 3).forEach(_ -> queue.release(lease().getLease()));
+    assertThat(run("queues dead-letters #").succeeds().out()).contains(name + "/0@2");
+    awaitLetters(3);
+
+    assertThat(run("queues redrive # #/0@2").succeeds().out()).isEqualTo("1 reopened\n");
+    queue.accept(lease().getLease());
+    var redrive =
+        CompletableFuture.supplyAsync(
+            () -> run("queues redrive #"), task -> new Thread(task).start());
+    // The job dies again while the redrive waits for room, and is not taken twice.
+    queue.release(lease().getLease());
+    assertThat(redrive.join().succeeds().out()).isEqualTo("2 reopened\n");
+    assertThat(lease().getOffset()).isEqualTo(1);
   }
 }

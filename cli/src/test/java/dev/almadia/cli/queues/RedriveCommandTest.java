@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.codec.text.RedriveCursor;
+import java.util.List;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class RedriveCommandTest {
@@ -17,5 +19,9 @@ class RedriveCommandTest {
     assertThat(RedriveCursor.readerOf(start + "jobs"))
         .matches(GroupNames::isValid)
         .isNotEqualTo(RedriveCursor.readerOf(start + "mail"));
+    var groups = new TreeSet<>(List.of("jobs", start + "jobs", start + "mail"));
+    groups.forEach(group ->
+        assertThat(RedriveCursor.groupOf(RedriveCursor.readerOf(group), groups)).contains(group));
+    assertThat(RedriveCursor.groupOf("mail.redrive", groups)).isEmpty();
   }
 }

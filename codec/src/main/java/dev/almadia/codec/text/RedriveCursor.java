@@ -8,6 +8,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 
@@ -88,6 +90,26 @@ public final class RedriveCursor {
         + "-"
         + sha256(group)
         + READER_SUFFIX;
+  }
+
+  /**
+   * The inverse of {@link #readerOf}.
+   *
+   * @param groups the names of all queue groups
+   */
+  public static Optional<String> groupOf(String reader, NavigableSet<String> groups) {
+    if (!reader.endsWith(READER_SUFFIX)) {
+      return Optional.empty();
+    }
+    String stem = reader.substring(0, reader.length() - READER_SUFFIX.length());
+    if (groups.contains(stem) || stem.codePointCount(0, stem.length()) <= READER_PREFIX_CHARS) {
+      return Optional.of(stem).filter(groups::contains);
+    }
+    String prefix = stem.substring(0, stem.offsetByCodePoints(0, READER_PREFIX_CHARS));
+    return groups.tailSet(prefix).stream()
+        .takeWhile(group -> group.startsWith(prefix))
+        .filter(group -> readerOf(group).equals(reader))
+        .findFirst();
   }
 
   private static String sha256(String text) {

@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.queue.QueueSums;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -148,10 +149,11 @@ final class ShareSettlements {
     return queues
         .report(session.group(), topic, partition, context.call().in(Context.ROOT))
         .thenApply(queue -> {
-          if (offset < queue.getOldestOffset()) {
+          long startOffset = QueueSums.backlogOffset(queue);
+          if (offset < startOffset) {
             return ApiError.NONE;
           }
-          boolean hasOpen = queue.getOldestOffset() < queue.getNextOffset();
+          boolean hasOpen = startOffset < queue.getNextOffset();
           return hasOpen && offset >= queue.getNextOffset() ? NEVER_DELIVERED : NOT_HELD;
         });
   }

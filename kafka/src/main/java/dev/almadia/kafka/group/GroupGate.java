@@ -9,6 +9,7 @@ import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.internal.v1.GroupRecord;
@@ -120,6 +121,11 @@ public final class GroupGate {
   private Errors check(KafkaGroupRequest request) {
     if (!GroupNames.isValid(request.getGroup()) || checkLength(request.getGroup()).isRefused()) {
       return request.hasDeleteGroup() ? Errors.GROUP_ID_NOT_FOUND : Errors.INVALID_GROUP_ID;
+    }
+    if ((request.hasDeleteGroup() || request.hasDeleteOffsets() || request.hasCommit())
+        && RedriveGroups.ownerOf(request.getGroup(), cluster.image()).isPresent()) {
+      // Kafka's tools reset a group with a commit.
+      return Errors.INVALID_GROUP_ID;
     }
     int offsets =
         request.getCommit().getOffsetsCount() + request.getDeleteOffsets().getOffsetsCount();

@@ -7,6 +7,7 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.queue.QueueSums;
 import dev.almadia.kafka.admin.AdminRequests;
 import dev.almadia.kafka.admin.ShareConfigs;
 import dev.almadia.kafka.api.ClusterView;
@@ -122,7 +123,8 @@ record ShareOffsets(ClusterView cluster, ShareGroups groups) {
         if (partition.hasFailure()) {
           row.setErrorCode(KafkaErrors.of(Failures.errorOf(partition.getFailure())).code());
         } else {
-          row.setStartOffset(partition.getOldestOffset()).setLag(partition.getStats().getBacklog());
+          row.setStartOffset(QueueSums.backlogOffset(partition))
+              .setLag(partition.getStats().getBacklog());
         }
       }
     }

@@ -17,6 +17,7 @@ import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.QueueStats;
 import dev.almadia.v1.ReceiveRequest;
+import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.ResetQueueRequest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -583,5 +584,37 @@ class ShareGroupsTest {
     assertThatThrownBy(() -> admin.deleteShareGroups(List.of(name)).all().get())
         .hasCauseInstanceOf(InvalidGroupIdException.class);
     assertThat(group().getQueuesCount()).isOne();
+  }
+
+  @Test
+  void aJobThatHasUsedItsAttemptsIsKeptBehindTheStartOffset() throws Exception {
+    produce(name, "RELEASE");
+    configure(START, "earliest", LEASE, "3600000");
+    var consumer = subscribed();
+
+    assertThat(work(consumer, 5)).containsExactly("0#1", "0#2", "0#3", "0#4", "0#5");
+    assertThat(List.of(stats().getKept(), stats().getDiscarded())).containsExactly(1L, 0L);
+    var offsets = admin.listShareGroupOffsets(Map.of(name, new ListShareGroupOffsetsSpec()));
+    assertThat(offsets.all().get().get(name).get(partition).startOffset()).isOne();
+
+    queues.redriveDeadLetters(
+        RedriveDeadLettersRequest.newBuilder().setGroup(name).setAll(true).build());
+    assertThat(work(consumer, 1)).containsExactly("0#1");
+  }
+
+  @Test
+  void kafkasToolsCannotChangeTheMarksOfRedrivenLetters() throws Exception {
+    create(name + ".dead");
+    configure(DEAD_LETTERS, name + ".dead");
+    String marks = name + ".redrive";
+
+    assertThatThrownBy(() -> admin.deleteConsumerGroups(List.of(marks)).all().get())
+        .hasCauseInstanceOf(InvalidGroupIdException.class);
+    assertThatThrownBy(() ->
+            admin
+                .alterConsumerGroupOffsets(marks, Map.of(partition, new OffsetAndMetadata(0)))
+                .all()
+                .get())
+        .hasCauseInstanceOf(InvalidGroupIdException.class);
   }
 }

@@ -3,6 +3,7 @@ package dev.almadia.broker.coordinator.core;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.internal.v1.ExpireGroup;
 import dev.almadia.internal.v1.GroupSource;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,11 @@ public record GroupExpiry(long limitMs, long agingMs) {
 
   /** The entry that the group needs now; null if there is none. */
   @Nullable ExpireGroup decide(ConsumerGroup group, MetadataImage image, long nowMs) {
-    if (!isOn() || agingMs == 0 || !group.mayExpire() || isNeededByTopic(group, image)) {
+    if (!isOn()
+        || agingMs == 0
+        || !group.mayExpire()
+        || isNeededByTopic(group, image)
+        || RedriveGroups.ownerOf(group.name(), image).isPresent()) {
       return null;
     }
     long sinceMs = group.idleSinceMs();

@@ -87,6 +87,14 @@ public record QueueImage(StoredQueueGroup group, StoredQueue queue, TopicImage t
         .build();
   }
 
+  /**
+   * Whether a group keeps the jobs that have used their attempts. A share group has Kafka's limit
+   * of attempts without anybody's choice, so that limit must not discard a job.
+   */
+  public static boolean keepsDead(QueueConfig config) {
+    return config.getFollowsSubscriptions() && config.getDeadLetterTopic().isEmpty();
+  }
+
   public String name() {
     return group.getGroup();
   }

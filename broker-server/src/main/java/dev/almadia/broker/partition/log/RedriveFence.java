@@ -3,9 +3,9 @@ package dev.almadia.broker.partition.log;
 
 /**
  * Keeps retention and the redrives of one led partition apart. A trim rests on the jobs that were
- * unfinished when its search began, so it would remove a job that is reopened before the log's start
- * moves. Whichever comes first wins: a redrive cancels the trim, or finds its record gone. Any
- * thread.
+ * unfinished when its search began, so it would remove a job that is reopened before the log's
+ * start moves. Whichever comes first wins: a redrive cancels the trim, or finds its record gone.
+ * Any thread.
  */
 public final class RedriveFence {
   private long endedRedrives;

@@ -51,7 +51,9 @@ public final class RecordRules {
     boolean awaitsUpgrade = windowMs > 0 && !Features.isUsed(Feature.NUMBERED_RECORD_IDS, image);
     long retentionMs = RetentionLimits.of(topic.config()).timeMs();
     boolean isKept =
-        retentionMs == Long.MAX_VALUE || (!scheduled.isEmpty() && BuiltInRetention.isOf(topic)) || scheduled.contains(topic.config().getRetentionGroup());
+        retentionMs == Long.MAX_VALUE
+            || (!scheduled.isEmpty() && BuiltInRetention.isOf(topic))
+            || scheduled.contains(topic.config().getRetentionGroup());
     return GetRecordRulesResponse.newBuilder()
         .setDedupWindowMs(awaitsUpgrade ? 0 : windowMs)
         .setDedupAwaitsUpgrade(awaitsUpgrade)

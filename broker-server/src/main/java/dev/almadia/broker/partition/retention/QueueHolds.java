@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
-import java.util.concurrent.CompletableFuture;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Tells which records of a led partition the built-in retention spares for queues. An offset of

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
-import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
-import dev.almadia.broker.partition.log.RedriveFence;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.LoggedBatch;
@@ -16,6 +15,7 @@ import dev.almadia.broker.partition.core.retention.RetentionPace;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LogTrims;
+import dev.almadia.broker.partition.log.RedriveFence;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderDuties;
@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * <p>A trim costs each replica a write. So within a minute of the last trim a limit may be exceeded
  * slightly; after that it applies exactly.
  *
- * <p>The built-in time limit spares unfinished jobs and pending dead letters ({@link SparedOffset}).
+ * <p>The built-in time limit spares unfinished jobs and pending dead letters ({@link
+ * SparedOffset}).
  *
  * <p>A turn never waits for the object store. A trim inside an object runs beside the turns, which
  * go on removing whole segments if it fails.
@@ -89,7 +90,8 @@ public final class RetentionLoop implements AutoCloseable {
   private final RetentionPace pace = new RetentionPace();
 
   /** Does nothing before it is started. */
-  public RetentionLoop(BrokerContext broker, LocalPartitions partitions, GroupHolds holds, QueueHolds queues) {
+  public RetentionLoop(
+      BrokerContext broker, LocalPartitions partitions, GroupHolds holds, QueueHolds queues) {
     this.broker = broker;
     this.partitions = partitions;
     this.holds = holds;
@@ -311,7 +313,9 @@ public final class RetentionLoop implements AutoCloseable {
     private RetentionLimits limitsOf(GroupView view, PartitionOfTopic partition) {
       RetentionLimits limits =
           logOf(raftGroupId).effective(view, RetentionLimits.of(partition.topic().config()));
-      return BuiltInRetention.isOf(partition.topic()) ? limits.sparing(spared.get(partition)) : limits;
+      return BuiltInRetention.isOf(partition.topic())
+          ? limits.sparing(spared.get(partition))
+          : limits;
     }
 
     private void trimQuietly(GroupView view, PartitionOfTopic partition) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.routing.Async;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The offset from which the built-in retention spares one led partition. It spares all records

@@ -3,12 +3,12 @@ package dev.almadia.broker.partition.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
 import dev.almadia.broker.core.BrokerException;
-import java.util.concurrent.CompletableFuture;
 import dev.almadia.broker.core.Errors;
-import java.util.List;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +18,8 @@ class SparedOffsetTest implements QueueHolds {
   private final List<CompletableFuture<Long>> requests = new ArrayList<>();
   private long nowSeconds;
   private long firstUnfinished = NOTHING;
-  private final SparedOffset spared = new SparedOffset(this, () -> TimeUnit.SECONDS.toNanos(nowSeconds));
+  private final SparedOffset spared =
+      new SparedOffset(this, () -> TimeUnit.SECONDS.toNanos(nowSeconds));
 
   @Override
   public long firstUnfinished(PartitionOfTopic partition) {

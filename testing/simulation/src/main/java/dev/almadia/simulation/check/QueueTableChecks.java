@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the queue tables of all replicas, whenever one has applied entries. */
@@ -106,7 +107,7 @@ public final class QueueTableChecks {
     }
     long cursor = queue.getNextOffset();
     if (cursor > view.highWatermark()
-        || queue.getParkedList().stream()
+        || Stream.concat(queue.getParkedList().stream(), queue.getKeptList().stream())
             .anyMatch(block -> block.getFirstOffset() + block.getCount() > cursor)
         || queue.getRunsList().stream()
             .anyMatch(run -> run.getOffset() + run.getCount() > cursor)) {

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.core.health;
 
-import java.util.function.Predicate;
-import java.util.concurrent.TimeUnit;
-import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.internal.v1.StoredQueue;
@@ -18,6 +16,8 @@ import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.QueueInfo;
 import dev.almadia.v1.QueueStats;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,8 @@ public final class QueueRules {
    * @param total the number of groups in the cluster
    * @param isSparing whether a topic has the built-in retention
    */
-  public static GetClusterHealthResponse apply(List<QueueGroup> listed, int total, Predicate<String> isSparing, long nowMs) {
+  public static GetClusterHealthResponse apply(
+      List<QueueGroup> listed, int total, Predicate<String> isSparing, long nowMs) {
     FindingList found = new FindingList();
     int examined = 0;
     for (QueueGroup group : listed) {
@@ -115,6 +116,17 @@ public final class QueueRules {
           name + " cannot write its dead letters",
           stats.getDeadLetterAdvice());
     }
+    if (stats.getKept() > 0) {
+      found.add(
+          "QUEUE_DEAD_JOBS_KEPT",
+          resource,
+          name
+              + " keeps "
+              + Quantities.count(stats.getKept(), "dead job")
+              + ", and the built-in retention removes none of them or of the later records",
+          "read their reasons, fix the cause, and then run: almadia queues redrive "
+              + ShellWords.quote(group));
+    }
     if (stats.getLost() > 0 && nowMs - stats.getLastLossTimeMs() <= RECENT_MS) {
       found.add(
           "QUEUE_RECORDS_LOST",
@@ -180,7 +192,10 @@ public final class QueueRules {
             "QUEUE_HOLDS_RETENTION",
             resourceOf(group.getGroup(), queue.getTopic()),
             holdOf(group, queue.getTopic(), "an unfinished job", ageMs),
-            "finish its jobs, or delete the group if it is not used; see: almadia queues jobs " + quoted + " " + queue.getTopic());
+            "finish its jobs, or delete the group if it is not used; see: almadia queues jobs "
+                + quoted
+                + " "
+                + queue.getTopic());
       }
     }
     String target = group.getConfig().getDeadLetterTopic();
@@ -190,13 +205,18 @@ public final class QueueRules {
           "QUEUE_HOLDS_RETENTION",
           resourceOf(group.getGroup(), target),
           holdOf(group, target, "a pending dead letter", ageMs),
-          "redrive its dead letters, or trim the topic; see: almadia queues dead-letters " + quoted);
+          "redrive its dead letters, or trim the topic; see: almadia queues dead-letters "
+              + quoted);
     }
   }
 
   private static String holdOf(QueueGroup group, String topic, String record, long ageMs) {
     return "queue group '%s' keeps topic '%s' from shrinking, because it has %s that is %s old"
-        .formatted(group.getGroup(), topic, record, Quantities.count(TimeUnit.MILLISECONDS.toDays(ageMs), "day"));
+        .formatted(
+            group.getGroup(),
+            topic,
+            record,
+            Quantities.count(TimeUnit.MILLISECONDS.toDays(ageMs), "day"));
   }
 
   private static String resourceOf(String group, String topic) {

@@ -147,6 +147,8 @@ public enum Feature {
   KAFKA_PRODUCER_EXPIRY("kafka-producer-expiry", 6),
   /** A Kafka group remembers which partitions a topic had at its first commit there. */
   KAFKA_TOPIC_STARTS("kafka-topic-starts", 6),
+  /** A share group without a dead-letter topic keeps the jobs that have used their attempts. */
+  KEPT_JOBS("kept-jobs", 6),
   /** A group's offset records from where the group needs tombstones. */
   MISSED_DELETES("missed-deletes", 6),
   /** A look-up of a key asks all partitions. Earlier versions do not report tombstones. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.topics;
 
+import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.v1.SettingSources;
 import dev.almadia.v1.TopicConfig;
-import dev.almadia.broker.metadata.core.TopicImage;
 
 /**
  * Tells whether a topic has the built-in retention time, which nobody chose. That limit spares

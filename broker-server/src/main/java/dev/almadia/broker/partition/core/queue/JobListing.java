@@ -11,7 +11,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 
-/** Describes the open and parked records of a queue in one partition. One thread at a time. */
+/** Describes the rows of a queue in one partition. One thread at a time. */
 public record JobListing(QueueLeader queue, QueueFacts facts) {
   /** The most of a page, which is full of long errors at 250 jobs. */
   public static final int PAGE_BYTES = 1 << 20;
@@ -43,10 +43,13 @@ public record JobListing(QueueLeader queue, QueueFacts facts) {
   }
 
   private static boolean hasFailed(QueueRow row) {
-    return row.isDead() || row.deliveries() > (row.isLeased() ? 1 : 0);
+    return row.isDead() || row.isKept() || row.deliveries() > (row.isLeased() ? 1 : 0);
   }
 
   private JobState stateOf(QueueRow row) {
+    if (row.isKept()) {
+      return JobState.JOB_STATE_DEAD;
+    }
     return row.isParked() ? queue.parking.stateOf(row, facts.wallMs()) : queue.rows.stateOf(row);
   }
 
@@ -67,6 +70,7 @@ public record JobListing(QueueLeader queue, QueueFacts facts) {
               .setNextAttemptMs(facts.wallMs() + queue.rows.leaseEndMs(row) - facts.monotonicMs());
       case JOB_STATE_IN_TRANSACTION -> job.setHolder(row.holder());
       case JOB_STATE_DELAYED -> job.setNextAttemptMs(row.timeMs());
+      case JOB_STATE_DEAD -> job.setDeathTimeMs(row.timeMs());
       default -> {}
     }
     return job.build();

@@ -214,7 +214,7 @@ public final class Leasing {
           row.offset(),
           "The header " + DELIVER_AT + " must be milliseconds since 1970, in decimal digits",
           "");
-      step.kill(row);
+      step.giveUp(row);
     } else if (row.timeMs() > 0 || rows.hasKey(key) || queue.parking.holdsBack(row)) {
       step.put(row);
     } else {

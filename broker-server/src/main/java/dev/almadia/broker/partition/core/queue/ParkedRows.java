@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parked rows of one queue, packed into blocks of a few bytes for each row. The block that was
- * used last is unpacked, so neighbours are cheap. One thread at a time, even for reading.
+ * The parked or the kept rows of one queue, packed into blocks of a few bytes for each row. The
+ * block that was used last is unpacked, so neighbours are cheap. One thread at a time, even for
+ * reading.
  */
 final class ParkedRows {
   /** The offsets of one block. Checkpoints depend on it. */
@@ -34,6 +35,13 @@ final class ParkedRows {
 
   private int size;
   private long bytes;
+
+  /** The state of all these rows. */
+  private final RowState state;
+
+  ParkedRows(RowState state) {
+    this.state = state;
+  }
 
   /** The first offset of an offset's block. */
   static long startOf(long offset) {
@@ -83,6 +91,12 @@ final class ParkedRows {
       set(offset, null);
     }
     return old;
+  }
+
+  void removeFrom(long offset) {
+    for (QueueRow row = firstFrom(offset); row != null; row = firstFrom(row.offset())) {
+      set(row.offset(), null);
+    }
   }
 
   private void set(long offset, @Nullable QueueRow row) {
@@ -196,7 +210,7 @@ final class ParkedRows {
         .build();
   }
 
-  static List<QueueRow> rowsOf(ParkedBlock block) {
+  List<QueueRow> rowsOf(ParkedBlock block) {
     ParkedColumns columns;
     try {
       columns = ParkedColumns.parseFrom(block.getColumns());
@@ -214,7 +228,7 @@ final class ParkedRows {
       rows[i] =
           new QueueRow(
               offset,
-              RowState.ROW_STATE_PARKED,
+              state,
               hasHistory ? columns.getDeliveries(i) : 0,
               hasHistory ? columns.getLeases(i) : 0,
               timeMs,

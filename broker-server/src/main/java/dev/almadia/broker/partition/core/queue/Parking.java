@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.core.queue;
 
 import dev.almadia.internal.v1.ParkedBlock;
+import dev.almadia.internal.v1.RowState;
 import dev.almadia.v1.JobState;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,7 +32,7 @@ final class Parking {
     }
   }
 
-  final ParkedRows rows = new ParkedRows();
+  final ParkedRows rows = new ParkedRows(RowState.ROW_STATE_PARKED);
 
   private final OpenRows open;
   private final KeyOffsets keys = new KeyOffsets();
@@ -49,7 +50,7 @@ final class Parking {
     for (ParkedBlock block : rows.blocks()) {
       ringBy(block.getFirstOffset(), block.getEarliestMs());
       if (block.getHasKeys()) {
-        for (QueueRow row : ParkedRows.rowsOf(block)) {
+        for (QueueRow row : rows.rowsOf(block)) {
           if (row.key() != QueueRow.NO_KEY) {
             hashes[count] = row.key();
             offsets[count++] = row.offset();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.queue;
 
-import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.TopicConfig;
@@ -14,6 +14,7 @@ import dev.almadia.v1.TopicConfig;
  * @param openMax max_open, or less if memory is short
  * @param parkedMax with so many parked rows, the cursor stops; 0 if nothing may be parked
  * @param storesExpiries whether all brokers keep {@link QueueRow#hasExpired}
+ * @param storesKept whether all brokers know kept rows
  * @param endOffset the end of the records whose fate is known
  */
 public record QueueFacts(
@@ -23,6 +24,7 @@ public record QueueFacts(
     int openMax,
     int parkedMax,
     boolean storesExpiries,
+    boolean storesKept,
     long logStartOffset,
     long endOffset,
     long wallMs,
@@ -35,6 +37,11 @@ public record QueueFacts(
     return parkedMax > 0;
   }
 
+  /** Whether a record that has used its deliveries stays until somebody has seen it. */
+  boolean keepsDead() {
+    return storesKept && QueueImage.keepsDead(config);
+  }
+
   long raftGroupId() {
     return queue.topic().partitions().get(partition).raftGroupId();
   }
@@ -43,7 +50,9 @@ public record QueueFacts(
   long retentionTimeMs() {
     TopicConfig settings = queue.topic().config();
     long limitMs = RetentionLimits.of(settings).timeMs();
-    return limitMs == Long.MAX_VALUE || BuiltInRetention.isOf(queue.topic()) || settings.getRetentionGroup().equals(queue.name())
+    return limitMs == Long.MAX_VALUE
+            || BuiltInRetention.isOf(queue.topic())
+            || settings.getRetentionGroup().equals(queue.name())
         ? 0
         : limitMs;
   }

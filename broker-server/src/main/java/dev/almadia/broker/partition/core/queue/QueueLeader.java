@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.queue;
 
+import dev.almadia.internal.v1.RowState;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.QueueEmptyReason;
 import dev.almadia.v1.QueuePartition;
@@ -18,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * a new leader gives each lease a full new period.
  */
 public final class QueueLeader {
-  /** The most parked rows. It keeps a queue's part of a checkpoint at tens of megabytes. */
+  /**
+   * The most parked and kept rows. It keeps a queue's part of a checkpoint at tens of megabytes.
+   */
   public static final int PARKED_MAX = 2_000_000;
 
   private static final String MEMORY_ADVICE =
@@ -27,6 +30,7 @@ public final class QueueLeader {
   final long id;
   final OpenRows rows = new OpenRows();
   final Parking parking;
+  final ParkedRows kept = new ParkedRows(RowState.ROW_STATE_KEPT);
   final JobNotes notes = new JobNotes();
   final DrainingWorker draining = new DrainingWorker();
 
@@ -59,14 +63,20 @@ public final class QueueLeader {
     nextOffset = applied.nextOffset;
     applied.rows.values().forEach(row -> rows.put(row, facts.leaseEndMs(row.timeMs())));
     parking = new Parking(rows, applied.parked);
+    kept.load(applied.kept.blocks());
   }
 
-  /** Adds, replaces or removes an open or parked row. */
+  /** Adds, replaces or removes a row. */
   void put(QueueRow row, long leaseEndMs) {
     QueueRow wasOpen = rows.put(row, leaseEndMs);
     QueueRow old = wasOpen == null ? parking.remove(row.offset()) : wasOpen;
     if (row.isParked()) {
       parking.add(row);
+    }
+    if (row.isKept()) {
+      kept.put(row);
+    } else if (old == null) {
+      kept.remove(row.offset());
     }
     if (row.isFinished()) {
       notes.remove(row.offset());
@@ -76,17 +86,37 @@ public final class QueueLeader {
     }
   }
 
-  /** The open or parked row at an offset. */
+  /** The row at an offset. */
   @Nullable QueueRow find(long offset) {
     QueueRow open = rows.find(offset);
-    return open == null ? parking.rows.find(offset) : open;
+    QueueRow alive = open == null ? parking.rows.find(offset) : open;
+    return alive == null ? kept.find(offset) : alive;
   }
 
-  /** The first open or parked row from an offset on. */
+  /** The first row from an offset on. */
   @Nullable QueueRow firstFrom(long offset) {
     QueueRow open = rows.find(rows.firstFrom(offset, nextOffset));
-    QueueRow parked = parking.rows.firstFrom(offset);
-    return open == null || (parked != null && parked.offset() < open.offset()) ? parked : open;
+    return earlier(earlier(open, parking.rows.firstFrom(offset)), kept.firstFrom(offset));
+  }
+
+  private static @Nullable QueueRow earlier(@Nullable QueueRow one, @Nullable QueueRow other) {
+    return one == null || (other != null && other.offset() < one.offset()) ? other : one;
+  }
+
+  /**
+   * Whether a kept row can move to the dead-letter topic that its group has gained. Half of
+   * max_open is left for other work.
+   */
+  boolean canCopyKept(QueueFacts facts) {
+    return kept.size() > 0
+        && !facts.config().getDeadLetterTopic().isEmpty()
+        && rows.size() < Math.max(1, facts.openMax() / 2);
+  }
+
+  /** Whether the queue must take no further records, because each might have to be kept. */
+  private boolean hasTooManyKept(QueueFacts facts) {
+    return kept.size() > 0
+        && kept.size() + parkedCount() >= (facts.mayPark() ? facts.parkedMax() : PARKED_MAX);
   }
 
   /** Whether delayed rows have to be parked, so that half of max_open is left for other work. */
@@ -112,13 +142,14 @@ public final class QueueLeader {
         facts.queue().group().getRevision() != seenRevision
             || facts.logStartOffset() > Math.max(seenLogStartOffset, oldestOffset())
             || (applied != null && applied.lastFreeingIndex() != seenFreeingIndex);
-    return hasNews || needsRoom(facts) || hasTrimmedParked(facts)
+    return hasNews || needsRoom(facts) || hasTrimmedPacked(facts) || canCopyKept(facts)
         ? 0
         : Math.min(rows.quietMs(facts.wallMs(), facts.monotonicMs()), parking.quietMs(facts));
   }
 
-  private boolean hasTrimmedParked(QueueFacts facts) {
-    return parking.rows.firstOffset(Long.MAX_VALUE) < facts.logStartOffset();
+  private boolean hasTrimmedPacked(QueueFacts facts) {
+    return Math.min(parking.rows.firstOffset(Long.MAX_VALUE), kept.firstOffset(Long.MAX_VALUE))
+        < facts.logStartOffset();
   }
 
   /** Estimates the records that can be leased. Unread ones may turn out to wait. */
@@ -150,9 +181,9 @@ public final class QueueLeader {
     return parking.rows.size();
   }
 
-  /** The heap of the parked rows, with their indexes. */
+  /** The heap of the parked and kept rows, with their indexes. */
   public long parkedBytes() {
-    return parking.bytes();
+    return parking.bytes() + kept.bytes();
   }
 
   private int unfinished() {
@@ -165,7 +196,7 @@ public final class QueueLeader {
 
   /** How many more records fit into max_open and are in the log. */
   int openable(QueueFacts facts) {
-    return parking.isFull(facts)
+    return parking.isFull(facts) || hasTooManyKept(facts)
         ? 0
         : (int) Math.max(0, Math.min(unread(facts), facts.openMax() - rows.size()));
   }
@@ -194,6 +225,7 @@ public final class QueueLeader {
     return gained;
   }
 
+  /** The first record of the backlog, which kept records are no part of. */
   long oldestOffset() {
     return Math.min(rows.firstFrom(0, nextOffset), parking.rows.firstOffset(nextOffset));
   }
@@ -231,9 +263,13 @@ public final class QueueLeader {
 
   /** The figures, without totals and age. */
   public QueuePartition report(QueueFacts facts) {
-    return QueuePartition.newBuilder()
+    QueuePartition.Builder report = QueuePartition.newBuilder();
+    if (kept.size() > 0) {
+      report.setBacklogOffset(oldestOffset());
+    }
+    return report
         .setPartition(facts.partition())
-        .setOldestOffset(oldestOffset())
+        .setOldestOffset(Math.min(oldestOffset(), kept.firstOffset(nextOffset)))
         .setNextOffset(nextOffset)
         .setEndOffset(facts.endOffset())
         .setStats(
@@ -241,6 +277,7 @@ public final class QueueLeader {
                 .setBacklog(unfinished() + unread(facts))
                 .setLeased(rows.taken())
                 .setDead(rows.dead.size())
+                .setKept(kept.size())
                 .setWaiting(unfinished() - rows.taken() - rows.dead.size())
                 .setOpenLimitAdvice(advice(facts)))
         .build();
@@ -255,6 +292,13 @@ public final class QueueLeader {
           + parkedCount()
           + " records that wait for a time, so later ones wait too. "
           + (facts.parkedMax() < PARKED_MAX ? MEMORY_ADVICE : "Spread them over more partitions");
+    }
+    if (hasTooManyKept(facts) && unread(facts) > 0) {
+      return "Partition "
+          + facts.partition()
+          + " keeps "
+          + kept.size()
+          + " dead records and has no room for more, so later ones wait. Redrive them, or give the group a dead-letter topic";
     }
     int openMax = facts.openMax();
     if (unread(facts) == openable(facts)

@@ -7,7 +7,7 @@ import dev.almadia.internal.v1.RowState;
 import java.util.Collection;
 
 /**
- * The state of one open or parked record. {@link RowRun} explains the fields.
+ * The state of one open, parked or kept record. {@link RowRun} explains the fields.
  *
  * @param holder empty unless a transaction holds the row
  */
@@ -74,9 +74,13 @@ public record QueueRow(
     return state == RowState.ROW_STATE_PARKED;
   }
 
+  boolean isKept() {
+    return state == RowState.ROW_STATE_KEPT;
+  }
+
   /** Whether it counts for max_open. */
   boolean isOpen() {
-    return !isFinished() && !isParked();
+    return !isFinished() && !isParked() && !isKept();
   }
 
   /** Whether it is open, and only waits for its time, its key or a worker. */

@@ -4,6 +4,7 @@ package dev.almadia.broker.partition.core.queue;
 import dev.almadia.internal.v1.HeldRow;
 import dev.almadia.internal.v1.QueueStep;
 import dev.almadia.internal.v1.RowRun;
+import dev.almadia.internal.v1.RowState;
 import dev.almadia.raft.core.Invariant;
 import dev.almadia.v1.QueueStats;
 import java.util.ArrayList;
@@ -23,7 +24,8 @@ import java.util.stream.Collectors;
 public final class QueueState {
   final long id;
   final NavigableMap<Long, QueueRow> rows = new TreeMap<>();
-  final ParkedRows parked = new ParkedRows();
+  final ParkedRows parked = new ParkedRows(RowState.ROW_STATE_PARKED);
+  final ParkedRows kept = new ParkedRows(RowState.ROW_STATE_KEPT);
   long lastStep;
   long nextOffset;
 
@@ -47,6 +49,9 @@ public final class QueueState {
     if (step.getParkedCount() > 0) {
       parked.load(step.getParkedList());
     }
+    if (step.getKeptCount() > 0) {
+      kept.load(step.getKeptList());
+    }
     for (RowRun run : step.getRunsList()) {
       for (int position = 0; position < run.getCount(); position++) {
         QueueRow row = QueueRow.of(run, position);
@@ -55,6 +60,11 @@ public final class QueueState {
           parked.put(row);
         } else if (old == null) {
           parked.remove(row.offset());
+        }
+        if (row.isKept()) {
+          kept.put(row);
+        } else if (old == null) {
+          kept.remove(row.offset());
         }
         Invariant.check(
             old == null || !old.isHeld(), "a step rewrites the held offset {}", row.offset());
@@ -113,19 +123,16 @@ public final class QueueState {
   void cutAt(long endOffset, long index) {
     List.copyOf(holds.keySet()).forEach(transaction -> endHolds(transaction, List.of(), index));
     rows.tailMap(endOffset).clear();
-    for (QueueRow row = parked.firstFrom(endOffset);
-        row != null;
-        row = parked.firstFrom(row.offset())) {
-      parked.remove(row.offset());
-    }
+    parked.removeFrom(endOffset);
+    kept.removeFrom(endOffset);
     nextOffset = Math.min(nextOffset, endOffset);
     publish();
   }
 
   private void publish() {
-    oldestOffset =
-        Math.min(rows.isEmpty() ? nextOffset : rows.firstKey(), parked.firstOffset(nextOffset));
-    parkedBytes = parked.bytes();
+    long packedOffset = Math.min(parked.firstOffset(nextOffset), kept.firstOffset(nextOffset));
+    oldestOffset = Math.min(rows.isEmpty() ? nextOffset : rows.firstKey(), packedOffset);
+    parkedBytes = parked.bytes() + kept.bytes();
     rowCount = rows.size();
   }
 
@@ -137,7 +144,8 @@ public final class QueueState {
             .setNumber(lastStep)
             .setNextOffset(nextOffset)
             .setTotals(totals)
-            .addAllParked(parked.blocks());
+            .addAllParked(parked.blocks())
+            .addAllKept(kept.blocks());
     QueueRow.write(rows.values(), step);
     return step.build();
   }
@@ -152,7 +160,7 @@ public final class QueueState {
     return rowCount;
   }
 
-  /** The heap of the parked rows. */
+  /** The heap of the parked and kept rows. */
   public long parkedBytes() {
     return parkedBytes;
   }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.core.queue;
 
 import dev.almadia.internal.v1.LaneFigures;
+import dev.almadia.v1.QueuePartition;
 import dev.almadia.v1.QueueRates;
 import dev.almadia.v1.QueueStats;
 import dev.almadia.v1.QueueStatsOrBuilder;
@@ -51,6 +52,13 @@ public final class QueueSums {
     return sum.build();
   }
 
+  /** Where the backlog of a partition begins. Earlier records are finished or kept. */
+  public static long backlogOffset(QueuePartition partition) {
+    return partition.hasBacklogOffset()
+        ? partition.getBacklogOffset()
+        : partition.getOldestOffset();
+  }
+
   /** Counts add up, times take the maximum, and the first advice stays. */
   public static QueueStats of(QueueStatsOrBuilder a, QueueStatsOrBuilder b) {
     return QueueStats.newBuilder()
@@ -58,6 +66,7 @@ public final class QueueSums {
         .setLeased(a.getLeased() + b.getLeased())
         .setWaiting(a.getWaiting() + b.getWaiting())
         .setDead(a.getDead() + b.getDead())
+        .setKept(a.getKept() + b.getKept())
         .setDeliveries(a.getDeliveries() + b.getDeliveries())
         .setAccepted(a.getAccepted() + b.getAccepted())
         .setDeadLettered(a.getDeadLettered() + b.getDeadLettered())

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *   waiting -> leased -> finished            accept
  *              leased -> waiting             release, return, postponement, expiry
  *              leased -> dead -> finished    reject or last delivery; then the dead letter
+ *              leased -> kept -> waiting     last delivery in a share group; then a redrive
  *   waiting -> parked -> waiting             a delay while rows are scarce; then its end
  *   any     -> waiting or dead               an operator's change
  * </pre>
@@ -51,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 public final class StepDraft {
   private static final int DOUBLINGS_MAX = 30;
 
-  /** One step gives up so many parked records at most, so that its entry stays small. */
+  /** One step gives up so many parked or kept records at most, so that its entry stays small. */
   private static final int LOSSES_MAX = 10_000;
 
   private static final SettleResult APPLIED =
@@ -155,7 +156,7 @@ public final class StepDraft {
     if (row.lease() != token.step()) {
       return lost(token, QueueErrors.Cause.EXPIRED);
     }
-    if (row.isDead()) {
+    if (row.isDead() || row.isKept()) {
       return action == SettleAction.SETTLE_ACTION_REJECT
           ? DUPLICATE
           : lost(token, QueueErrors.Cause.FINISHED);
@@ -261,7 +262,7 @@ public final class StepDraft {
 
   private void retry(QueueRow row, long delayMs) {
     if (isLast(row.deliveries())) {
-      kill(row);
+      giveUp(row);
     } else {
       put(row.in(RowState.ROW_STATE_WAITING, dueMs(delayMs)));
     }
@@ -271,7 +272,16 @@ public final class StepDraft {
     return facts.config().getMaxDeliveries() > 0 && delivery >= facts.config().getMaxDeliveries();
   }
 
-  void kill(QueueRow row) {
+  /** Makes a record dead that nobody has rejected. */
+  void giveUp(QueueRow row) {
+    if (facts.keepsDead()) {
+      put(row.in(RowState.ROW_STATE_KEPT, facts.wallMs()));
+    } else {
+      kill(row);
+    }
+  }
+
+  private void kill(QueueRow row) {
     if (facts.config().getDeadLetterTopic().isEmpty()) {
       forget(row);
       totals.setDiscarded(totals.getDiscarded() + 1);
@@ -313,14 +323,23 @@ public final class StepDraft {
     if (offset < facts.logStartOffset()) {
       return RedriveOutcome.REDRIVE_OUTCOME_GONE;
     }
-    if (offset >= queue.nextOffset || (row != null && !row.isDead())) {
+    if (offset >= queue.nextOffset || (row != null && !row.isDead() && !row.isKept())) {
       return RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED;
     }
-    if (row != null || isFull() || (facts.config().getKeyOrder() && queue.parking.isFull(facts))) {
+    if ((row != null && row.isDead())
+        || isFull()
+        || (facts.config().getKeyOrder() && queue.parking.isFull(facts))) {
       return RedriveOutcome.REDRIVE_OUTCOME_LATER;
     }
     put(QueueRow.waiting(offset, facts.config().getKeyOrder() ? key : QueueRow.NO_KEY, 0));
     return RedriveOutcome.REDRIVE_OUTCOME_REOPENED;
+  }
+
+  /** Reopens a record only if it is kept, so that a repeated call runs no job twice. */
+  public RedriveOutcome redriveKept(long offset) {
+    needsEntry = true;
+    QueueRow row = queue.kept.find(offset);
+    return row == null ? RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED : redrive(offset, row.key());
   }
 
   /** Releases or rejects a record for an operator, and returns it as it was before. */
@@ -339,6 +358,9 @@ public final class StepDraft {
     }
     OpenJob before = new JobListing(queue, facts).describe(row);
     boolean rejects = call.getRequest().getChange() == JobChange.JOB_CHANGE_REJECT;
+    if (row.isKept()) {
+      return changeKept(row, rejects, before);
+    }
     if (row.isDead()) {
       return rejects
           ? Decision.accept(before)
@@ -360,6 +382,16 @@ public final class StepDraft {
           offset, "waits for another record of its key; release or reject that one");
     } else {
       put((row.isLeased() ? uncounted(row) : row.in(row.state(), 0)).revoked());
+    }
+    return Decision.accept(before);
+  }
+
+  /** If the group has gained a dead-letter topic, a rejected record moves there anyway. */
+  private Decision<OpenJob> changeKept(QueueRow row, boolean rejects, OpenJob before) {
+    if (rejects && facts.config().getDeadLetterTopic().isEmpty()) {
+      kill(row);
+    } else if (!rejects && redriveKept(row.offset()) != RedriveOutcome.REDRIVE_OUTCOME_REOPENED) {
+      return unchangeable(row.offset(), "cannot be redriven while max_open is full; try again");
     }
     return Decision.accept(before);
   }
@@ -394,9 +426,13 @@ public final class StepDraft {
     queue.parking.wake(facts, row -> put(row.unparked()));
     rows.wake(facts.wallMs());
     if (!rows.dead.isEmpty() && facts.config().getDeadLetterTopic().isEmpty()) {
-      queue.dead(Integer.MAX_VALUE).forEach(dead -> kill(dead.row()));
+      queue.dead(Integer.MAX_VALUE).forEach(dead -> giveUp(dead.row()));
     }
     long startOffset = facts.logStartOffset();
+    loseTrimmed(queue.kept);
+    while (queue.canCopyKept(facts)) {
+      kill(Objects.requireNonNull(queue.kept.firstFrom(0)));
+    }
     if (queue.oldestOffset() >= startOffset) {
       return;
     }
@@ -406,17 +442,24 @@ public final class StepDraft {
         countLoss(row.offset(), 1);
       }
     }
-    QueueRow parked = queue.parking.rows.firstFrom(0);
-    for (int left = LOSSES_MAX;
-        left > 0 && parked != null && parked.offset() < startOffset;
-        left--) {
-      forget(parked);
-      countLoss(parked.offset(), 1);
-      parked = queue.parking.rows.firstFrom(parked.offset());
-    }
+    loseTrimmed(queue.parking.rows);
     if (queue.nextOffset < startOffset) {
       countLoss(queue.nextOffset, startOffset - queue.nextOffset);
       queue.nextOffset = startOffset;
+    }
+  }
+
+  private void loseTrimmed(ParkedRows packed) {
+    if (packed.firstOffset(Long.MAX_VALUE) >= facts.logStartOffset()) {
+      return;
+    }
+    QueueRow row = packed.firstFrom(0);
+    for (int left = LOSSES_MAX;
+        left > 0 && row != null && row.offset() < facts.logStartOffset();
+        left--) {
+      forget(row);
+      countLoss(row.offset(), 1);
+      row = packed.firstFrom(row.offset());
     }
   }
 

@@ -3,13 +3,13 @@ package dev.almadia.broker.cluster.core.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.TimeUnit;
 import dev.almadia.broker.server.gate.Protos;
 import dev.almadia.v1.Finding;
 import dev.almadia.v1.GetClusterHealthResponse;
 import dev.almadia.v1.QueueGroup;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class QueueRulesTest {
@@ -87,6 +87,11 @@ class QueueRulesTest {
             "queue group 'my mail' keeps topic 'jobs' from shrinking, because it has an unfinished job that is 8 days old",
             "queue group 'my mail' keeps topic 'dead' from shrinking, because it has a pending dead letter that is 8 days old");
     assertThat(QueueRules.apply(listed, 1, _ -> false, NOW_MS).getAdvisoriesList()).isEmpty();
+  }
+
+  @Test
+  void keptJobsAreReportedUntilTheyAreGone() {
+    assertThat(codes("stats {kept: 1}")).containsExactly("QUEUE_DEAD_JOBS_KEPT");
   }
 
   @Test

@@ -150,6 +150,7 @@ abstract class QueueSteps {
             queue.config().getMaxOpen(),
             isUpgraded ? parkedMax : 0,
             isUpgraded,
+            isUpgraded,
             startOffset,
             log.lastKey() + 1,
             nowMs,

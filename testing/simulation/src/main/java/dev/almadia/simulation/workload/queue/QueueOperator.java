@@ -23,9 +23,11 @@ import dev.almadia.simulation.workload.KnownTopic;
 import dev.almadia.simulation.workload.Pace;
 import dev.almadia.simulation.workload.produce.RecordMaker;
 import dev.almadia.v1.ChangeJobRequest;
+import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.GetQueueGroupRequest;
 import dev.almadia.v1.JobChange;
 import dev.almadia.v1.Latest;
+import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.ListJobsRequest;
 import dev.almadia.v1.OpenJob;
 import dev.almadia.v1.PartitionResult;
@@ -167,11 +169,15 @@ final class QueueOperator {
               .build(),
           page -> {
             if (page.getJobsCount() > 0 && !world.clients.isStopping()) {
-              change(group, random.pick(page.getJobsList()), random.chance(0.3));
+              // The history takes a release for no redrive, and any job may be kept by then.
+              change(
+                  group,
+                  random.pick(page.getJobsList()),
+                  random.chance(0.3) || QueueImage.keepsDead(group.config()));
             }
           });
     } else if (!group.isReset()) {
-      redrive(group, partition.partition(), offset);
+      redrive(group, partition.partition(), offset, result -> {});
     } else if (random.chance(0.4)) {
       reset(group, partition.partition(), offset);
     }
@@ -256,14 +262,18 @@ final class QueueOperator {
         problem -> ended.accept(QueueWorld.resultOf(problem)));
   }
 
-  private void redrive(QueueWorld.Group group, int partition, long offset) {
+  private void redrive(QueueWorld.Group group, int partition, long offset, Consumer<Result> then) {
     var begun =
         world.begin(
             caller, queueOf(group, partition), partition, new Redrive(offset, Result.UNKNOWN));
     Consumer<Result> ended =
         result -> {
-          begun.complete(call -> call.answered(new Redrive(offset, result)));
+          // A kept job is in no total, so its redrive adds nothing to their sum.
+          boolean mayBeKept = result == Result.APPLIED && QueueImage.keepsDead(group.config());
+          begun.complete(
+              call -> call.answered(new Redrive(offset, mayBeKept ? Result.UNKNOWN : result)));
           world.count("redrive", result);
+          then.accept(result);
         };
     world.call(
         caller,
@@ -280,6 +290,57 @@ final class QueueOperator {
                     ? Result.APPLIED
                     : Result.NOT_APPLIED),
         problem -> ended.accept(QueueWorld.resultOf(problem)));
+  }
+
+  /**
+   * Redrives the job of the oldest pending letter by its offset, and checks that the letter is
+   * done. The cluster must be healed, because two brokers that cannot reach each other overwrite
+   * marks.
+   */
+  void redriveFirstLetter(QueueWorld.Group group, Consumer<Boolean> ended) {
+    firstLetter(
+        group,
+        ended,
+        letter ->
+            redrive(
+                group,
+                letter.getPartition(),
+                letter.getOffset(),
+                result -> {
+                  if (result != Result.APPLIED) {
+                    ended.accept(result == Result.NOT_APPLIED);
+                    return;
+                  }
+                  firstLetter(
+                      group,
+                      ended,
+                      next -> {
+                        if (next.getId().equals(letter.getId())) {
+                          world
+                              .clients
+                              .responseChecks()
+                              .broken(
+                                  "G16",
+                                  "a redriven job has no pending letter",
+                                  "letter " + next.getId().getOffset() + " stays");
+                        }
+                        ended.accept(true);
+                      });
+                }));
+  }
+
+  /** Ends the attempt if the list has no letter, or cannot be read. */
+  private void firstLetter(
+      QueueWorld.Group group, Consumer<Boolean> ended, Consumer<DeadLetter> found) {
+    world.call(
+        caller,
+        QueueServiceGrpc.getListDeadLettersMethod(),
+        ListDeadLettersRequest.newBuilder().setGroup(group.name()).setPageSize(1).build(),
+        page ->
+            page.getDeadLettersList().stream()
+                .findFirst()
+                .ifPresentOrElse(found, () -> ended.accept(true)),
+        problem -> ended.accept(false));
   }
 
   /** Records a group's figures, ends its pause, and tells whether it is drained. */
@@ -341,7 +402,10 @@ final class QueueOperator {
         partition.getEndOffset(),
         stats.getBacklog(),
         new Totals(
-            stats.getAccepted(), stats.getDeadLettered(), stats.getDiscarded(), stats.getLost()),
+            stats.getAccepted(),
+            stats.getDeadLettered(),
+            stats.getDiscarded() + stats.getKept(),
+            stats.getLost()),
         isLast && stats.getBacklog() == 0);
   }
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The clients of queue groups in one run.
  *
  * @param pauseMillis between two writes, on average
- * @param groups the first has dead letters; the others discard, and are reset if the brokers are
- *     simulated
+ * @param groups the first has dead letters; the others discard, or keep their dead jobs as a share
+ *     group does. Those that discard are reset if the brokers are simulated
  * @param workers of each group
  * @param trims whether unfinished records are trimmed
  * @param delays whether records wait for wall clocks

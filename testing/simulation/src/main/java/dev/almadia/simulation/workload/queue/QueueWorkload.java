@@ -191,8 +191,15 @@ public final class QueueWorkload implements Workload {
               .setMaxDeliveries(3)
               .build();
     }
-    return new QueueWorld.Group(
-        world.prefix() + "workers-" + number, config, number > 1 && world.cluster != null);
+    String name = world.prefix() + "workers-" + number;
+    if (number == 1 || world.cluster == null) {
+      return new QueueWorld.Group(name, config, false);
+    }
+    // With so few attempts many jobs die, and a share group keeps them.
+    return config.getMaxDeliveries() == 1 || config.getMaxDeliveries() == 2
+        ? new QueueWorld.Group(
+            name, config.toBuilder().setFollowsSubscriptions(true).build(), false)
+        : new QueueWorld.Group(name, config, true);
   }
 
   private void create(QueueWorld.Group group, Consumer<Boolean> ended) {
@@ -227,7 +234,8 @@ public final class QueueWorkload implements Workload {
     boolean isDrained =
         await("G11", "a healed cluster creates queue groups", WAIT_MILLIS_MAX, this::hasAllGroups)
             && areCallsOver()
-            && drains();
+            && drains()
+            && redrivesOnce();
     world.isOver = true;
     boolean isSettled =
         isDrained
@@ -251,6 +259,15 @@ public final class QueueWorkload implements Workload {
       environment.broken(
           "G12", "drained queues free their space", String.valueOf(leftovers.first(world.healthy)));
     }
+  }
+
+  private boolean redrivesOnce() {
+    return world.cluster == null
+        || (repeat(
+                "G16",
+                "a healed queue redrives",
+                ended -> operator.redriveFirstLetter(world.groups.getFirst(), ended))
+            && drains());
   }
 
   private boolean drains() {

@@ -27,15 +27,15 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 
-/** Three simulated brokers with one topic, for tests of members that use only stubs. */
-final class StubCluster {
-  static final String TOPIC = "orders";
+/** Three simulated brokers with one topic, for tests that use only stubs. */
+public final class StubCluster {
+  public static final String TOPIC = "orders";
   static final String GROUP = "billing";
 
-  final SimCluster brokers;
+  public final SimCluster brokers;
   final SimProcess client;
 
-  StubCluster(int partitions, TopicConfig config) {
+  public StubCluster(int partitions, TopicConfig config) {
     ClusterOptions options = new ClusterOptions(3, 1, BrokerLimits.usual(), 200, 20, false, 0, 0);
     brokers = new SimCluster(new SimRandom(1), options, null);
     brokers.brokers().forEach(SimBroker::start);
@@ -54,11 +54,11 @@ final class StubCluster {
   }
 
   /** Runs the cluster until the condition holds, which must be within this simulated time. */
-  void await(long millisMax, BooleanSupplier holds) {
+  public void await(long millisMax, BooleanSupplier holds) {
     assertThat(brokers.runUntil(millisMax, holds)).isTrue();
   }
 
-  <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
     Future<R> response =
         ClientCalls.futureUnaryCall(channel().newCall(method, CallOptions.DEFAULT), request);
     await(30_000, response::isDone);
@@ -66,7 +66,7 @@ final class StubCluster {
   }
 
   /** Writes one batch with the keys of this range. */
-  void write(int partition, int fromKey, int toKey, boolean areTombstones) {
+  public void write(int partition, int fromKey, int toKey, boolean areTombstones) {
     ProduceRequest.Builder request =
         ProduceRequest.newBuilder().setTopic(TOPIC).setPartition(partition);
     for (int key = fromKey; key < toKey; key++) {
