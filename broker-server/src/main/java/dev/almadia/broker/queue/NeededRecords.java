@@ -46,11 +46,10 @@ public final class NeededRecords implements QueueHolds {
 
   /** A restore creates the topics before their queues, so it needs all records until then. */
   @Override
-  public long firstUnfinished(PartitionOfTopic placed) {
+  public long firstUnfinished(PartitionOfTopic placed, String retentionGroup) {
     long first = placed.topic().awaitsOffsets() ? 0 : NOTHING;
     for (QueueImage queue : queuesOn(placed.topic())) {
-      // The group that retention.group names has the hold and the bound that the user set.
-      if (!queue.name().equals(placed.topic().config().getRetentionGroup())) {
+      if (!queue.name().equals(retentionGroup)) {
         first = Math.min(first, firstUnfinished(queue, placed.partition()));
       }
     }

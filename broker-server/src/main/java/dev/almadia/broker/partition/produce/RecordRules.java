@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.produce;
 
-import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.routing.BrokerContext;

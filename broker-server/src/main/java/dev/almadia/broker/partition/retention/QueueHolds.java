@@ -12,7 +12,12 @@ public interface QueueHolds {
   long NOTHING = Long.MAX_VALUE;
 
   /** The oldest unfinished job of the queues that this broker's metadata has on the partition. */
-  long firstUnfinished(PartitionOfTopic partition);
+  default long firstUnfinished(PartitionOfTopic partition) {
+    return firstUnfinished(partition, partition.topic().config().getRetentionGroup());
+  }
+
+  /** The same without the topic's retention.group, which has the hold and bound that were set. */
+  long firstUnfinished(PartitionOfTopic partition, String retentionGroup);
 
   /**
    * Waits for current metadata, and then finds an offset before which no dead letter is pending. A

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.retention;
 
-import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
-import dev.almadia.broker.routing.LeaderReads;
-import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.v1.Topic;
 import com.google.common.collect.Lists;
+import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -24,7 +23,7 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.v1.PartitionImpact;
 import dev.almadia.v1.RetentionImpact;
-import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +58,11 @@ public final class RetentionImpacts {
   private final QueueHolds queues;
 
   public RetentionImpacts(
-      BrokerContext context, Router router, Forwarder forwarder, LocalPartitions partitions, QueueHolds queues) {
+      BrokerContext context,
+      Router router,
+      Forwarder forwarder,
+      LocalPartitions partitions,
+      QueueHolds queues) {
     this.context = context;
     this.router = router;
     this.forwarder = forwarder;
@@ -81,9 +84,7 @@ public final class RetentionImpacts {
     for (PartitionImage partition : topic.partitions()) {
       int leader = router.leaderOf(partition.raftGroupId()).brokerId();
       if (leader != 0) {
-        asked
-            .computeIfAbsent(leader, _ -> limits.toBuilder())
-            .addGroupIds(partition.raftGroupId());
+        asked.computeIfAbsent(leader, _ -> limits.toBuilder()).addGroupIds(partition.raftGroupId());
       }
     }
     Map<Long, PartitionImpact> found = new ConcurrentHashMap<>();
@@ -168,13 +169,14 @@ public final class RetentionImpacts {
     if (!request.getIsBuiltIn()) {
       return CompletableFuture.completedFuture(limits);
     }
+    String group = request.getConfig().getRetentionGroup();
     PartitionOfTopic placed = context.image().partitionOf(raftGroupId);
     return placed == null
         ? Async.refused(LeaderReads.noLeader(context, raftGroupId))
         : queues
             .confirmFirstPending(placed)
-            .thenApply(
-                pending -> limits.sparing(Math.min(pending, queues.firstUnfinished(placed))));
+            .thenApply(pending -> Math.min(pending, queues.firstUnfinished(placed, group)))
+            .thenApply(limits::sparing);
   }
 
   private CompletableFuture<PartitionImpact> measure(

@@ -6,14 +6,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class SparedOffsetTest implements QueueHolds {
-  private static final PartitionOfTopic PARTITION = new PartitionOfTopic(null, null);
+  private static final PartitionOfTopic PARTITION =
+      new PartitionOfTopic(
+          new TopicImage(
+              "jobs",
+              1,
+              1,
+              TopicConfig.getDefaultInstance(),
+              Map.of(),
+              List.of(),
+              1,
+              1,
+              0,
+              "",
+              List.of()),
+          null);
 
   private final List<CompletableFuture<Long>> requests = new ArrayList<>();
   private long nowSeconds;
@@ -22,7 +39,7 @@ class SparedOffsetTest implements QueueHolds {
       new SparedOffset(this, () -> TimeUnit.SECONDS.toNanos(nowSeconds));
 
   @Override
-  public long firstUnfinished(PartitionOfTopic partition) {
+  public long firstUnfinished(PartitionOfTopic partition, String retentionGroup) {
     return firstUnfinished;
   }
 
