@@ -62,7 +62,8 @@ def read_all(cluster: KafkaCluster) -> float:
 
 
 def confined(place: Cluster, _: argparse.Namespace) -> str:
-    with KafkaCluster(place.directory / "confined") as cluster:
+    cluster = KafkaCluster(place.directory / "confined")
+    with cluster:
         cluster.before_exec = unit_filter()
         cluster.launch()
         status = pathlib.Path(f"/proc/{cluster.processes[1].pid}/status").read_text(encoding="utf-8")

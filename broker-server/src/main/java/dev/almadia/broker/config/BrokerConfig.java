@@ -63,46 +63,6 @@ public record BrokerConfig(
     settings = List.copyOf(settings);
   }
 
-  /** The constructor of version 0.6.0. */
-  public BrokerConfig(
-      int brokerId,
-      Path data,
-      Network network,
-      KafkaConfig kafka,
-      SortedMap<Integer, Endpoint> initialBrokers,
-      List<Endpoint> join,
-      String zone,
-      LogFormat logFormat,
-      Timing timing,
-      Memory memory,
-      Threads threads,
-      Limits limits,
-      SecurityConfig security,
-      List<BrokerSetting> settings,
-      ObjectStoreConfig objects,
-      Scrub scrub,
-      @Nullable Path mirrorSources) {
-    this(
-        brokerId,
-        data,
-        network,
-        kafka,
-        initialBrokers,
-        join,
-        zone,
-        logFormat,
-        timing,
-        memory,
-        threads,
-        limits,
-        security,
-        settings,
-        objects,
-        scrub,
-        mirrorSources,
-        null);
-  }
-
   /** The constructor of version 0.3.0. */
   public BrokerConfig(
       int brokerId,

@@ -351,6 +351,7 @@ public final class SimBroker implements BrokerWatch {
         List.of(),
         world.bucket().config(),
         scrub,
+        null,
         null);
   }
 
