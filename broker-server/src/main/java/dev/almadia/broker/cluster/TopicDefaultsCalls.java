@@ -6,6 +6,7 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicDefaultsCommands;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -46,7 +47,8 @@ final class TopicDefaultsCalls {
             request,
             image ->
                 TopicDefaultsCommands.update(
-                    image, request, parts.facts().maxPartitions(), parts.context().wallMillis()),
+                        image, request, parts.facts().maxPartitions(), parts.context().wallMillis())
+                    .then(command -> UnmetConfigs.check(image, command)),
             request.getValidateOnly(),
             request.getEtag().isEmpty(),
             TopicDefaultsCalls::answer,

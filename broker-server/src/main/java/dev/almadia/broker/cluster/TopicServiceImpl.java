@@ -21,6 +21,7 @@ import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.broker.metadata.core.topics.TopicSources;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.Topics;
+import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
 import dev.almadia.broker.partition.retention.PartitionTrims;
 import dev.almadia.broker.partition.retention.RetentionImpacts;
 import dev.almadia.broker.partition.segment.CompactionCalls;
@@ -456,8 +457,11 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
             ? ReplicationGoals.withDefault(
                 TopicInheritance.ofNew(asked, image), image, server.defaultReplicationFactor())
             : asked;
+    // A restore must bring back the configs that an earlier version has accepted.
+    boolean isRestore = !asked.getRestoreFrom().isEmpty();
     return checkBatchLimit(request.getTopic().getConfig())
-        .then(ok -> TopicCommands.create(image, request, limits(), now()));
+        .then(ok -> TopicCommands.create(image, request, limits(), now()))
+        .then(made -> isRestore ? Decision.accept(made) : UnmetConfigs.check(image, made));
   }
 
   private TopicCommands.CreateLimits limits() {
@@ -465,7 +469,9 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
   }
 
   private Decision<MetadataCommand> update(MetadataImage image, UpdateTopicRequest request) {
-    return commandOf(image, request).then(command -> TopicMirrors.checkChange(image, command));
+    return commandOf(image, request)
+        .then(command -> TopicMirrors.checkChange(image, command))
+        .then(command -> UnmetConfigs.check(image, command));
   }
 
   private Decision<MetadataCommand> commandOf(MetadataImage image, UpdateTopicRequest request) {

@@ -2,6 +2,7 @@
 package dev.almadia.kafka.admin;
 
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicSetting;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.Topic;
@@ -166,9 +167,13 @@ final class ClusterConfigs {
 
   /** The settings of a topic that has this config, and on which every config takes effect. */
   private static TopicConfig settingsFor(String name, String value, long batchBytesMax) {
-    if (name.equals(TopicConfigKeys.MAX_MESSAGE_BYTES) && Long.parseLong(value) > batchBytesMax) {
+    if (name.equals(TopicConfigKeys.MAX_MESSAGE_BYTES)
+        && (Long.parseLong(value) < TopicConfigs.MAX_BATCH_BYTES_MIN
+            || Long.parseLong(value) > batchBytesMax)) {
       throw new InvalidConfigurationException(
-          "message.max.bytes can be at most "
+          "message.max.bytes must be at least "
+              + TopicConfigs.MAX_BATCH_BYTES_MIN
+              + " and at most "
               + batchBytesMax
               + ", which is the brokers' max-batch-bytes.");
     }

@@ -16,6 +16,7 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
+import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -210,7 +211,13 @@ record GroupConfigs(
         default -> ofShares.add(edit);
       }
     }
-    QueueConfig settings = ShareConfigs.changeOf(queueConfigOf(group), ofShares);
+    QueueConfig before = queueConfigOf(group);
+    QueueConfig settings = ShareConfigs.changeOf(before, ofShares);
+    Decision<?> obeyed =
+        UnmetConfigs.check(group, before, before.toBuilder().mergeFrom(settings).build());
+    if (obeyed.isRefused()) {
+      throw Errors.INVALID_CONFIG.exception(obeyed.error().message());
+    }
     String target = settings.getDeadLetterTopic();
     if (!target.isEmpty()) {
       AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_WRITE, target);

@@ -123,7 +123,7 @@ final class TopicConfigKeys {
         INT,
         (int) TopicConfigs.MAX_BATCH_BYTES_DEFAULT,
         atLeast(0),
-        "Sets max.batch.bytes, within 1 KiB and the broker's max-batch-bytes.");
+        "Sets max.batch.bytes. It must be from 1 KiB to the broker's max-batch-bytes.");
     define(
         RETENTION_BYTES,
         LONG,
@@ -141,7 +141,7 @@ final class TopicConfigKeys {
         BOOLEAN,
         false,
         null,
-        "Sets tiering, if the brokers have the setting object-store.");
+        "Sets tiering, for which the brokers need the setting object-store.");
     define(LOCAL_BYTES, LONG, -2, atLeast(-2), "With tiering, it sets local.retention.bytes.");
     define(LOCAL_MS, LONG, -2, atLeast(-2), "With tiering, it sets local.retention.time.");
     define(

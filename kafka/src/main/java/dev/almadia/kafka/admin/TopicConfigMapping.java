@@ -77,7 +77,7 @@ final class TopicConfigMapping {
   private final List<Mapped> mapped;
   private final Predicate<Feature> isUsed;
 
-  /** Without an object store, remote.storage.enable is only stored, as in version 0.2.0. */
+  /** Without an object store, remote.storage.enable sets nothing, so the leader refuses it. */
   private final boolean hasStore;
 
   /** A config that has a setting. */

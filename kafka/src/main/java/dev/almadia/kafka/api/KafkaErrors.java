@@ -3,6 +3,7 @@ package dev.almadia.kafka.api;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.v1.RetryClass;
@@ -44,7 +45,10 @@ public final class KafkaErrors {
           ERROR_REASON_SCHEMA_MISMATCH,
           ERROR_REASON_SIZE_MISMATCH ->
           Errors.INVALID_RECORD;
-      case ERROR_REASON_INVALID_ARGUMENT -> Errors.INVALID_REQUEST;
+      case ERROR_REASON_INVALID_ARGUMENT ->
+          error.metadata().containsKey(UnmetConfigs.CONFIG_KEY)
+              ? Errors.INVALID_CONFIG
+              : Errors.INVALID_REQUEST;
       case ERROR_REASON_OBJECT_STORE_UNUSABLE -> Errors.INVALID_CONFIG;
       case ERROR_REASON_DISK_FULL,
           ERROR_REASON_DATA_CORRUPTION,

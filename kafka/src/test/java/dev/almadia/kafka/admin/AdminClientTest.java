@@ -511,7 +511,7 @@ class AdminClientTest {
         new AlterConfigsResource()
             .setResourceType(ConfigResource.Type.TOPIC.id())
             .setResourceName("both");
-    change.configs().add(new AlterableConfig().setName("max.message.bytes").setValue("99999999"));
+    change.configs().add(new AlterableConfig().setName("max.message.bytes").setValue("10485760"));
     var replace = new AlterConfigsRequestData();
     replace.resources().add(change);
     try (RawClient client = cluster.raw(1)) {

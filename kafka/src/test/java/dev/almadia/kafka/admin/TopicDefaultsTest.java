@@ -213,10 +213,18 @@ class TopicDefaultsTest {
   @Test
   void whatCannotBeObeyedIsRefused() throws Exception {
     Map.of(
-            "message.max.bytes", "50000000",
-            "num.partitions", "0",
-            "log.cleanup.policy", "",
-            "log.retention.ms", "soon")
+            "message.max.bytes",
+            "50000000",
+            "min.insync.replicas",
+            "3",
+            "unclean.leader.election.enable",
+            "true",
+            "num.partitions",
+            "0",
+            "log.cleanup.policy",
+            "",
+            "log.retention.ms",
+            "soon")
         .forEach((key, value) ->
             assertThatThrownBy(() -> set(key, value))
                 .hasCauseInstanceOf(InvalidConfigurationException.class));

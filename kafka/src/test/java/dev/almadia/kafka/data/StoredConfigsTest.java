@@ -4,6 +4,7 @@ package dev.almadia.kafka.data;
 import static dev.almadia.broker.Waits.HANG;
 import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
@@ -39,6 +40,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
@@ -163,18 +165,16 @@ class StoredConfigsTest {
   }
 
   @Test
-  void settingCompressionWinsOverACompressionTypeThatItExcludes() throws Exception {
+  void settingCompressionCannotExcludeTheTopicsCompressionType() throws Exception {
     TestTopic topic = create("strict", Map.of("compression.type", "gzip"));
     SimpleRecord record = new SimpleRecord(TEXT);
 
     allowOnly(topic, TopicCompression.TOPIC_COMPRESSION_GZIP);
     assertThat(write(topic, Compression.NONE, record)).isEqualTo(Errors.NONE);
-    allowOnly(topic, TopicCompression.TOPIC_COMPRESSION_ZSTD);
-    assertThat(write(topic, ZSTD, record)).isEqualTo(Errors.NONE);
-    assertThat(write(topic, Compression.NONE, record))
-        .isEqualTo(Errors.UNSUPPORTED_COMPRESSION_TYPE);
+    assertThatThrownBy(() -> allowOnly(topic, TopicCompression.TOPIC_COMPRESSION_ZSTD))
+        .hasMessageContaining("set compression.type=producer");
 
-    assertThat(codecsOf(topic)).containsExactly(CompressionType.GZIP, CompressionType.ZSTD);
+    assertThat(codecsOf(topic)).containsExactly(CompressionType.GZIP);
   }
 
   @Test
@@ -223,12 +223,33 @@ class StoredConfigsTest {
   }
 
   @Test
-  void sizeAboveTheCeilingIsAcceptedAndReportedAtOnce() throws Exception {
-    create("attachments", Map.of("max.message.bytes", "50000000"));
-    String message =
-        "max.message.bytes=50000000 of topic 'attachments' is not obeyed: the topic takes batches of up to 10485760 bytes";
+  void sizeAboveTheCeilingIsRefused() {
+    assertThatThrownBy(() -> create("attachments", Map.of("max.message.bytes", "50000000")))
+        .hasCauseInstanceOf(InvalidConfigurationException.class)
+        .hasMessageContaining("set max.message.bytes=10485760");
+  }
 
-    var resource = new ConfigResource(ConfigResource.Type.TOPIC, "attachments");
+  @Test
+  void aGroupCannotAskForUncommittedRecords() {
+    var edit =
+        new AlterConfigOp(
+            new ConfigEntry("share.isolation.level", "read_uncommitted"), AlterConfigOp.OpType.SET);
+    var group = new ConfigResource(ConfigResource.Type.GROUP, "eager");
+
+    assertThatThrownBy(
+            cluster.admin().incrementalAlterConfigs(Map.of(group, List.of(edit))).all()::get)
+        .hasCauseInstanceOf(InvalidConfigurationException.class);
+  }
+
+  @Test
+  void aDefaultThatATopicsOwnSettingDefeatsIsReported() throws Exception {
+    setDefaultCodec(AlterConfigOp.OpType.SET);
+    TestTopic topic = create("inherited", Map.of());
+    setDefaultCodec(AlterConfigOp.OpType.DELETE);
+    allowOnly(topic, TopicCompression.TOPIC_COMPRESSION_ZSTD);
+    String message = "compression.type=gzip of topic 'inherited' is not obeyed";
+
+    var resource = new ConfigResource(ConfigResource.Type.TOPIC, "inherited");
     Config described =
         cluster
             .admin()
@@ -241,10 +262,19 @@ class StoredConfigsTest {
         ClusterServiceGrpc.newBlockingStub(channel)
             .getClusterHealth(GetClusterHealthRequest.newBuilder().setAllChecks(true).build());
 
-    assertThat(described.get("max.message.bytes").value()).isEqualTo("10485760");
-    assertThat(described.get("max.message.bytes").documentation()).startsWith(message);
+    assertThat(described.get("compression.type").documentation()).startsWith(message);
     assertThat(described.get("max.decompressed.message.bytes").value()).isEqualTo("10485760");
-    assertThat(health.getAdvisoriesList()).extracting("message").contains(message);
+    assertThat(health.getAdvisoriesList()).anyMatch(one -> one.getMessage().startsWith(message));
+    assertThat(write(topic, ZSTD, new SimpleRecord(TEXT))).isEqualTo(Errors.NONE);
+    assertThat(write(topic, Compression.NONE, new SimpleRecord(TEXT)))
+        .isEqualTo(Errors.UNSUPPORTED_COMPRESSION_TYPE);
+    assertThat(codecsOf(topic)).containsExactly(CompressionType.ZSTD);
+  }
+
+  private static void setDefaultCodec(AlterConfigOp.OpType operation) throws Exception {
+    var edit = new AlterConfigOp(new ConfigEntry("compression.type", "gzip"), operation);
+    var brokers = new ConfigResource(ConfigResource.Type.BROKER, "");
+    cluster.admin().incrementalAlterConfigs(Map.of(brokers, List.of(edit))).all().get();
   }
 
   private static byte[] orders() {

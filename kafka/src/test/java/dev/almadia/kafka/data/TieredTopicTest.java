@@ -2,6 +2,7 @@
 package dev.almadia.kafka.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.v1.GetTopicRequest;
@@ -15,6 +16,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,36 +57,25 @@ class TieredTopicTest {
       create(cluster);
       assertThat(settings(cluster).getTiering()).isEqualTo(Tiering.TIERING_ON);
       assertThat(settings(cluster).getLocalRetentionTimeMs()).isEqualTo(5_000);
-      cluster
-          .admin()
-          .incrementalAlterConfigs(
-              Map.of(
-                  TOPIC,
-                  List.of(
-                      new AlterConfigOp(
-                          new ConfigEntry("remote.storage.enable", "false"),
-                          AlterConfigOp.OpType.SET))))
-          .all()
-          .get();
+      assertThatThrownBy(() -> set(cluster, "remote.log.copy.disable", "true"))
+          .hasCauseInstanceOf(InvalidConfigurationException.class)
+          .hasMessageContaining("set tiering=off");
+      set(cluster, "remote.storage.enable", "false");
       assertThat(settings(cluster).getTiering()).isEqualTo(Tiering.TIERING_OFF);
     }
   }
 
   @Test
-  void withoutOneTheyAreOnlyStored() throws Exception {
+  void withoutOneTheyAreRefused() throws Exception {
     try (KafkaCluster cluster = new KafkaCluster(folder, 1).startAll()) {
-      create(cluster);
-      assertThat(settings(cluster).getTiering()).isEqualTo(Tiering.TIERING_UNSPECIFIED);
-      assertThat(
-              cluster
-                  .admin()
-                  .describeConfigs(List.of(TOPIC))
-                  .all()
-                  .get()
-                  .get(TOPIC)
-                  .get("remote.storage.enable")
-                  .value())
-          .isEqualTo("true");
+      assertThatThrownBy(() -> create(cluster))
+          .hasCauseInstanceOf(InvalidConfigurationException.class)
+          .hasMessageContaining("object-store");
     }
+  }
+
+  private static void set(KafkaCluster cluster, String name, String value) throws Exception {
+    var edit = new AlterConfigOp(new ConfigEntry(name, value), AlterConfigOp.OpType.SET);
+    cluster.admin().incrementalAlterConfigs(Map.of(TOPIC, List.of(edit))).all().get();
   }
 }

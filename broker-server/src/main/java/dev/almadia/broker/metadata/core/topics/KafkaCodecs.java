@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaCodecs {
   private static final String PREFIX = TopicLabels.KAFKA_PREFIX + "compression.";
 
+  /** The highest level of Zstandard whose window the brokers read. */
+  private static final int ZSTD_LEVEL_MAX = 19;
+
   /** The codec in which a topic stores Kafka's batches, and its level. */
   public record Target(KafkaCompression codec, int level) {}
 
@@ -31,7 +34,7 @@ public final class KafkaCodecs {
           case NONE, SNAPPY -> 0;
           case GZIP -> level(labels, "gzip", codec, -1, 9);
           case LZ4 -> level(labels, "lz4", codec, 1, 17);
-          case ZSTD -> level(labels, "zstd", codec, -131_072, UnmetConfigs.ZSTD_LEVEL_MAX);
+          case ZSTD -> level(labels, "zstd", codec, -131_072, ZSTD_LEVEL_MAX);
         };
     return new Target(codec, level);
   }
