@@ -120,8 +120,8 @@ export class Client {
   }
 
   /**
-   * The newest record of a key in a compacted topic; null if it has no value. With `hashedOnly`, only the partition of the key's hash is asked. That is
-   * cheaper, but misses a key that was placed otherwise.
+   * The newest record of a key in a compacted topic; null if it has no value. With `hashedOnly`, only the partition of the key's
+   * hash is asked. That is cheaper, but misses a key that was placed otherwise.
    */
   async getLatest(topic: string, key: Data, { hashedOnly = false }: { hashedOnly?: boolean } = {}): Promise<ReadRecord | null> {
     if (key === undefined) throw new TypeError('the key is undefined');

@@ -18,7 +18,15 @@ const UNACKED_BATCHES_MAX = 8;
 // An open stream keeps the process alive. The next one costs a round trip, and no write.
 const IDLE_MS = 1_000;
 // With these, a broker refuses a batch for some of its records.
-const BAD_RECORD = ['KEY_REQUIRED', 'RECORD_TOO_LARGE', 'BATCH_TOO_LARGE', 'RECORD_ID_TOO_LONG', 'RECORD_IDS_OFF', 'PARTITION_NOT_FOUND', 'SCHEMA_MISMATCH'];
+const BAD_RECORD = [
+  'KEY_REQUIRED',
+  'RECORD_TOO_LARGE',
+  'BATCH_TOO_LARGE',
+  'RECORD_ID_TOO_LONG',
+  'RECORD_IDS_OFF',
+  'PARTITION_NOT_FOUND',
+  'SCHEMA_MISMATCH',
+];
 
 type ProduceStream = Stream<pb.ProduceStreamRequest, pb.ProduceStreamResponse>;
 
