@@ -13,6 +13,7 @@ import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.Retryable;
+import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.CallLaneRequest;
@@ -169,6 +170,9 @@ public final class QueueServices implements KafkaQueueCalls {
    */
   private CompletableFuture<RedriveResponse> reopen(
       RedriveRequest request, boolean onlyKept, CallContext call) {
+    // The lane's call is this broker's own, also if the redrive was forwarded to it. It ends with
+    // the caller's rights.
+    Context own = Context.ROOT.withValue(CallRights.KEY, CallRights.KEY.get(call.context()));
     return Async.ifAccepted(
             QueueChecks.check(request),
             ok ->
@@ -183,7 +187,7 @@ public final class QueueServices implements KafkaQueueCalls {
                     .build(),
                 leaders.budget(call.deadline()),
                 Retryable::is,
-                call.context()))
+                own))
         .thenApply(CallLaneResponse::getRedriven);
   }
 
