@@ -51,7 +51,8 @@ async function decodeLetters(topic, letters, signal) {
  * @param {Api.DecodedRecord} json
  */
 const jobCell = (letter, { key, value } = {}) => [
-  !letter.id?.topic && div(code(notDecoded(value?.error ?? key?.error), drawPreview(previewOf(readable(letter.value, value), PREVIEW_BYTES)))),
+  !letter.id?.topic &&
+    div(code(notDecoded(value?.error ?? key?.error), drawPreview(previewOf(readable(letter.value, value), PREVIEW_BYTES)))),
   small(
     recordLink(letter.topic, letter, `${letter.topic}/${placeOf(letter)}`),
     letter.key && [' · key ', drawPreview(previewOf(readable(letter.key, key), PREVIEW_BYTES))],
@@ -97,7 +98,11 @@ export function DeadLettersTab({ queues }) {
   };
   /** @type {Column<Api.DeadLetter>[]} */
   const columns = [
-    ['Dead letter', (row) => inRow(checkbox([row], `Select ${idOf(row)}`), recordLink(row.id?.topic ?? config.deadLetterTopic, row.id ?? {})), 'short'],
+    [
+      'Dead letter',
+      (row) => inRow(checkbox([row], `Select ${idOf(row)}`), recordLink(row.id?.topic ?? config.deadLetterTopic, row.id ?? {})),
+      'short',
+    ],
     ['Job', (row) => jobCell(row, (decoded.data ?? decoded.previous)?.[idOf(row)]), 'wide'],
     ['Reason', (row) => errorText(row.reason), 'wide'],
     ['Deliveries', (row) => formatCount(row.deliveryCount), 'number'],
@@ -121,7 +126,10 @@ export function DeadLettersTab({ queues }) {
       if (letters.length > 0) return dataTable(letters, columns, undefined, idOf);
       return paged
         ? emptyState('No dead letters on this page', 'Other pages may have some.')
-        : emptyState('No dead letters', `A job appears here when ${config.deadLetterTopic ? 'it is rejected, or ' : ''}its final attempt fails.`);
+        : emptyState(
+            'No dead letters',
+            `A job appears here when ${config.deadLetterTopic ? 'it is rejected, or ' : ''}its final attempt fails.`,
+          );
     }),
     pager(nextPageToken),
   );

@@ -75,7 +75,11 @@ function queueFigures(queue) {
     ['Added', rate('appended'), 'per minute'],
     ['Delivered', rate('delivered'), ['per minute', small(`${formatCount(stats.deliveries)} in all`)]],
     ['Accepted', rate('accepted'), ['per minute', small(`${formatCount(stats.accepted)} in all`)]],
-    ['Failed', rate('failed'), ['per minute', small(`${formatCount(num(stats.deadLettered) + num(stats.discarded) + num(stats.kept))} died`)]],
+    [
+      'Failed',
+      rate('failed'),
+      ['per minute', small(`${formatCount(num(stats.deadLettered) + num(stats.discarded) + num(stats.kept))} died`)],
+    ],
   ]);
 }
 
