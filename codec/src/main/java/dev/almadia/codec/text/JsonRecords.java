@@ -70,6 +70,7 @@ public final class JsonRecords implements RecordInput {
   private final TextReader text;
   private final JsonReader json;
   private final String unknownFieldAdvice;
+  private final CopiedIds copiedIds = new CopiedIds();
   private boolean isInArray;
   private long headersRead;
   private Runnable onHeader = () -> {};
@@ -271,6 +272,9 @@ public final class JsonRecords implements RecordInput {
       }
       complete("key", key, seen.contains("keySchemaId"));
       complete("value", value, seen.contains("schemaId"));
+      if (isCopy) {
+        copiedIds.moveIfRepeated(record);
+      }
       Integer named = isCopy ? null : partition;
       Origin origin = isCopy && partition != null ? new Origin(partition, partitions) : null;
       // An object is whole with its last bracket, whatever follows.
