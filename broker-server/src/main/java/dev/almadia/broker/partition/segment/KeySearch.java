@@ -162,11 +162,12 @@ public final class KeySearch {
         .setOffset(batch.firstOffset())
         .setAppendTimeMs(batch.appendTimeMs())
         .setTransactionIdBytes(ByteSlices.share(batch.transaction().id()));
-    boolean isCopied = batch.firstOffset() < partition.mirrorState().getCopiedOffset();
+    boolean isMirrored = batch.firstOffset() < partition.mirrorState().getCopiedOffset();
     return FindKeyResponse.newBuilder()
         .setLatest(response)
         .setWrittenMs(
-            KeyFindings.writtenMs(batch.appendTimeMs(), record.getTimestampMs(), isCopied))
+            KeyFindings.writtenMs(
+                batch.appendTimeMs(), record.getTimestampMs(), topic.createTimeMs(), isMirrored))
         .build();
   }
 

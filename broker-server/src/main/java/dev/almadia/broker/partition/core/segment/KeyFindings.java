@@ -23,10 +23,13 @@ public record KeyFindings(int hashedPartition) {
   }
 
   /**
-   * When a record was written. A mirror appends each partition at its own pace, so only the
-   * timestamps of copied records still tell their order at the source.
+   * When a record was written. A mirror or the load of an export appends each partition at its own
+   * pace, so only the timestamps of copied records still tell their order at the source. A record
+   * that is older than its topic counts as copied.
    */
-  public static long writtenMs(long appendTimeMs, long timestampMs, boolean isCopied) {
+  public static long writtenMs(
+      long appendTimeMs, long timestampMs, long topicCreateMs, boolean isMirrored) {
+    boolean isCopied = isMirrored || timestampMs < topicCreateMs;
     return isCopied && timestampMs > 0 ? Math.min(timestampMs, appendTimeMs) : appendTimeMs;
   }
 

@@ -60,8 +60,10 @@ class KeyFindingsTest {
 
   @Test
   void onlyACopiedRecordGoesByItsTimestampAndNeverBeyondItsCopy() {
-    assertThat(KeyFindings.writtenMs(100, 40, false)).isEqualTo(100);
-    assertThat(KeyFindings.writtenMs(100, 40, true)).isEqualTo(40);
-    assertThat(KeyFindings.writtenMs(100, 900, true)).isEqualTo(100);
+    assertThat(KeyFindings.writtenMs(100, 40, 10, false)).isEqualTo(100);
+    assertThat(KeyFindings.writtenMs(100, 40, 50, false)).isEqualTo(40);
+    assertThat(KeyFindings.writtenMs(100, 0, 50, false)).isEqualTo(100);
+    assertThat(KeyFindings.writtenMs(100, 40, 10, true)).isEqualTo(40);
+    assertThat(KeyFindings.writtenMs(100, 900, 10, true)).isEqualTo(100);
   }
 }

@@ -266,7 +266,7 @@ public final class CompactionWorkload implements Workload {
             if (isFound && table.partition == response.getPartition()) {
               table.checkLatest(key, offset, response);
             } else if (offset != null) {
-              table.checkNotOverlooked(key, offset, response);
+              table.checkNotOverlooked(key, offset, response, topic.image().createTimeMs());
             }
           }
         });

@@ -214,7 +214,10 @@ final class Table {
    *
    * @param known the key's newest committed offset when the call began
    */
-  void checkNotOverlooked(ByteString key, long known, GetLatestResponse response) {
+  void checkNotOverlooked(
+      ByteString key, long known, GetLatestResponse response, long topicCreateMs) {
+    // The answer for a tombstone has no timestamp, and its append time is never earlier.
+    long answerMs = writtenMs(response.getRecord(), response.getAppendTimeMs(), topicCreateMs);
     check(
         "a look-up finds the newest record of all partitions",
         () -> {
@@ -226,12 +229,20 @@ final class Table {
                       // A tombstone may have expired.
                       .anyMatch(state ->
                           !state.record().hasValue()
-                              || (isFound && state.appendTimeMs() <= response.getAppendTimeMs()));
+                              || (isFound
+                                  && writtenMs(state.record(), state.appendTimeMs(), topicCreateMs)
+                                      <= answerMs));
           String answer = isFound ? response.getPartition() + "/" + response.getOffset() : "none";
           return isRight
               ? null
               : "'" + key.toStringUtf8() + "' was at " + known + ", and the answer is " + answer;
         });
+  }
+
+  /** A record that is older than its topic counts by its timestamp. */
+  private static long writtenMs(Record record, long appendTimeMs, long topicCreateMs) {
+    long timestampMs = record.getTimestampMs();
+    return timestampMs > 0 && timestampMs < topicCreateMs ? timestampMs : appendTimeMs;
   }
 
   /** No record that is kept before the answer has reached the time. */
