@@ -311,11 +311,14 @@ final class Resolution {
 
   /** Avro's library ignores logical types here, so it reads 1.50 as 0.150 without an error. */
   private void meanings(Pair pair, @Nullable Path path, Type reader, Type writer) throws Misfit {
-    if (reader.logical == null || writer.logical == null || reader.logical.equals(writer.logical)) {
+    // A plain type says nothing against a logical one, but only the schema has a decimal's scale.
+    boolean dropsScale = reader.logical == null && writer.logical instanceof Decimal;
+    if (writer.logical == null
+        || (reader.logical == null ? !dropsScale : reader.logical.equals(writer.logical))) {
       return;
     }
     budget.spend(STEPS_PER_OBJECT);
-    String read = reader.logical.meaning();
+    String read = reader.logical == null ? shown(reader) : reader.logical.meaning();
     String written = writer.logical.meaning();
     if (read.equals(written)) {
       return;
@@ -325,7 +328,7 @@ final class Resolution {
     if (isLenient) {
       pair.findings.add(new Finding(path, false, text));
     } else {
-      conflict(pair, path, () -> text.get() + "; add a new field instead");
+      conflict(pair, path, () -> text.get() + "; add a new field, or set the policy LENIENT");
     }
   }
 

@@ -106,13 +106,20 @@ class AvroCompatibilityTest {
 
     assertThat(read(reader, writer).conflicts())
         .containsExactlyElementsOf(
-            found.warnings().stream().map(text -> text + "; add a new field instead").toList());
+            found.warnings().stream()
+                .map(text -> text + "; add a new field, or set the policy LENIENT")
+                .toList());
     assertThat(found.conflicts()).isEmpty();
     assertThat(found.warnings())
         .containsExactly(
             "/price: the writer stores a decimal with scale 2, the reader takes it as a decimal"
                 + " with scale 3",
             "/at: the writer stores timestamp-millis, the reader takes it as timestamp-micros");
+  }
+
+  @Test
+  void aReaderMayNotDropADecimalsScale() throws Exception {
+    assertThat(read("'bytes'", decimal(9, 2)).conflicts()).hasSize(1);
   }
 
   @Test
