@@ -184,7 +184,13 @@ public record Issuer(String url, String clientId, String audience, @Nullable Pat
               + "; if it has a private CA, create the profile with --oidc-ca",
           e);
     } catch (IOException e) {
-      throw new IOException("the issuer " + url + " is unavailable: " + e.getMessage(), e);
+      throw new IOException(
+          "the issuer "
+              + url
+              + " is unavailable: "
+              + e.getMessage()
+              + OutsideProxy.ofEnvironment().hintFor(uri),
+          e);
     } finally {
       connection.disconnect();
     }

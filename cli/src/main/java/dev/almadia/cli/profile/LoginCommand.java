@@ -13,6 +13,8 @@ import dev.almadia.cli.oidc.LoginException;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ClientOptions;
+import dev.almadia.v1.SecurityMode;
+import dev.almadia.v1.WhoAmIResponse;
 import io.grpc.Status;
 import java.io.IOException;
 import java.time.Duration;
@@ -75,8 +77,12 @@ public final class LoginCommand implements Callable<Integer>, Issuer.User {
   /** A broker that does not answer ends the command as it ends any other. */
   private static Optional<String> refusalOf(ClientOptions options) {
     try (AlmadiaClient client = ConnectionSettings.connect(options)) {
-      var _ = client.access().whoAmI();
-      return Optional.empty();
+      WhoAmIResponse me = client.access().whoAmI();
+      // A cluster that only observes serves the caller of a wrong token as one without credentials.
+      return me.getMode() == SecurityMode.SECURITY_MODE_OBSERVE
+              && !me.getPrincipal().startsWith("jwt:")
+          ? Optional.of("it takes them for no credentials")
+          : Optional.empty();
     } catch (AlmadiaException e) {
       if (e.code() != Status.Code.UNAUTHENTICATED) {
         throw e;

@@ -46,9 +46,13 @@ public final class OutsideProxy {
         ProxyConfiguration.builder(), System.getenv().getOrDefault("NO_PROXY", lowerCase));
   }
 
-  /** As for curl, a name covers the names below it, with or without a leading dot. */
+  /**
+   * As for curl, a name covers the names below it, with or without a leading dot. A port is
+   * ignored.
+   */
   private static String patternOf(String host) {
-    return "(.*\\.)?" + Pattern.quote(host.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.", ""));
+    return "(.*\\.)?"
+        + Pattern.quote(host.toLowerCase(Locale.ROOT).replaceAll("^\\*?\\.|(?<=\\w):\\d+$", ""));
   }
 
   ProxyConfiguration settings() {
@@ -57,7 +61,7 @@ public final class OutsideProxy {
 
   /** Prepares a request. Without a proxy in the variables, the JVM's own settings apply. */
   public HttpURLConnection open(URI uri) throws IOException {
-    if (settings.host() == null || settings.port() <= 0) {
+    if (!isSet()) {
       return (HttpURLConnection) uri.toURL().openConnection();
     }
     if (isDirect(uri)) {
@@ -68,6 +72,21 @@ public final class OutsideProxy {
         (HttpURLConnection) uri.toURL().openConnection(new Proxy(Proxy.Type.HTTP, address));
     connection.setAuthenticator(new Login());
     return connection;
+  }
+
+  /** For the message of a failed request: names the proxy, if the request went through it. */
+  public String hintFor(URI uri) {
+    return isSet() && !isDirect(uri)
+        ? "; the proxy "
+            + settings.host()
+            + ":"
+            + settings.port()
+            + " may be the cause, see HTTP_PROXY and NO_PROXY"
+        : "";
+  }
+
+  private boolean isSet() {
+    return settings.host() != null && settings.port() > 0;
   }
 
   boolean isDirect(URI uri) {

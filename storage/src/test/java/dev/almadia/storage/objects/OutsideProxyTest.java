@@ -41,7 +41,7 @@ class OutsideProxyTest {
 
   @Test
   void loopbackAndTheNamesOfNoProxyAreReachedDirectly() {
-    var proxy = new OutsideProxy(at(1), "a.test, .b.test,*.C.test");
+    var proxy = new OutsideProxy(at(1), "a.test:8443, .b.test,*.C.test");
 
     assertThat(
             List.of(

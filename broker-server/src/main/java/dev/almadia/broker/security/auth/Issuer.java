@@ -122,6 +122,9 @@ final class Issuer {
                 + reasonOf(http.getErrorStream()));
       }
       return read(http.getInputStream());
+    } catch (IOException e) {
+      String hint = OutsideProxy.ofEnvironment().hintFor(uri);
+      throw hint.isEmpty() ? e : new IOException(e + hint, e);
     } finally {
       http.disconnect();
     }
