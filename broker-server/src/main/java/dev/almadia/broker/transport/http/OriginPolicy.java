@@ -21,6 +21,8 @@ import java.util.regex.Pattern;
  * certificate does.
  */
 final class OriginPolicy {
+  private static final Pattern BROWSER_ENCODING = Pattern.compile("deflate|identity");
+
   private static final Pattern HOST = Pattern.compile("([\\w.-]*|\\[[0-9a-f:.]+])(:\\d*)?");
   private static final int PREFLIGHT_SECONDS = 600;
 
@@ -88,11 +90,11 @@ final class OriginPolicy {
 
   /**
    * Prometheus may use any name that its service discovery finds. A page can add the first of these
-   * headers, but only the browser sets the second, and browsers accept more encodings than gzip.
+   * headers, but only the browser sets the second, and it always names deflate or identity there.
    */
   private static boolean isPrometheus(Request request) {
     return !request.token("x-prometheus-scrape-timeout-seconds").isEmpty()
-        && request.token("accept-encoding").equals("gzip");
+        && !BROWSER_ENCODING.matcher(request.token("accept-encoding")).find();
   }
 
   private void requireKnown(String host, boolean isTls) {

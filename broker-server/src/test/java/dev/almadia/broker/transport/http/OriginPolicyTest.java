@@ -91,6 +91,8 @@ class OriginPolicyTest {
 
       assertThat(port.call("GET /health/live", "", unknown).status()).isEqualTo(200);
       port.assertMonitored(unknown, SCRAPE, "accept-encoding: gzip");
+      port.assertMonitored(unknown, SCRAPE, "accept-encoding: zstd, gzip");
+      port.assertMonitored(unknown, SCRAPE);
       port.assertMonitored("host: known.example:9402");
       port.assertMonitored("host: 192.0.2.1:9402");
     }
