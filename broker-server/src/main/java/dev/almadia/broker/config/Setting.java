@@ -93,7 +93,7 @@ public enum Setting {
   INSECURE(
       "insecure",
       "false",
-      "allows ports beyond loopback, certs, and the restore of a secured cluster while security is not enforced; a new cluster then starts with security off"),
+      "while security is not enforced, this allows ports beyond loopback, the setting certs, and the restore of a secured cluster; a new cluster then starts with security off"),
   ADMINS("admins", SecurityConfig.ADMIN_DEFAULT, "principals that are always administrators"),
   BROKER_NAMES(
       "broker-names",

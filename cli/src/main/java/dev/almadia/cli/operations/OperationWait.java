@@ -36,6 +36,10 @@ public final class OperationWait {
 
   /** Waits, and tells how it ended. Still running if the time was over. */
   public Operation await(Admin admin, Operation begun, Duration atMost) {
+    if (begun.getName().isEmpty()) {
+      console.say(begun(begun));
+      return begun;
+    }
     latest = begun;
     Progress.Work work =
         new Progress.Work(
@@ -98,8 +102,11 @@ public final class OperationWait {
         + follow(operation);
   }
 
-  /** The message for an operation that the command does not wait for. */
+  /** The message for an operation that is not awaited. One without a name had nothing to move. */
   public static String begun(Operation operation) {
+    if (operation.getName().isEmpty()) {
+      return OperationView.title(operation) + " is done; no replica had to move";
+    }
     return operation.getName()
         + " ("
         + OperationView.title(operation)

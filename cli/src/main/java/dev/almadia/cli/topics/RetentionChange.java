@@ -60,7 +60,7 @@ final class RetentionChange {
                 + impact.getPartitionsCount()
                 + (impact.getPartitionsCount() == 1 ? " partition" : " partitions")
                 + (impact.hasFreedBytes()
-                    ? ", which frees " + FreedSpace.text(impact.getFreedBytes())
+                    ? "; that frees " + FreedSpace.text(impact.getFreedBytes())
                     : "");
     return impact.getUnknownPartitionsCount() == 0
         ? removed

@@ -95,7 +95,7 @@ class RetentionCommandTest {
     cluster.impact = SOME.toBuilder().setFreedBytes(1 << 20).build();
 
     assertThat(cli.run("topics alter orders --set retention.time=1h --dry-run").succeeds().err())
-        .contains("(3.0 MiB) of 1 partition, which frees 1.0 MiB of disk per replica;");
+        .contains("(3.0 MiB) of 1 partition; that frees 1.0 MiB of disk per replica;");
     assertThat(cli.run("topics delete orders --dry-run").succeeds().err())
         .containsPattern("It frees .* of disk per replica");
   }

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.producer.StreamNumbering;
@@ -80,7 +81,7 @@ final class StreamRouting {
             && numbering == null
             && !batch.hasExpectedNextOffset()
             && batch.getTransaction().isEmpty()
-            && topic.config().getDedupWindowMs() > 0;
+            && !TopicDedup.isSwitchedOff(topic);
     boolean isNamed = batch.hasPartition() && !(isByKey && topic.growthCount() > 0);
     var request =
         new BatchRouter.Request(
