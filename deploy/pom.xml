@@ -100,7 +100,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- rocksdbjni carries 15 native libraries, 92 MB, zstd-jni 17, and snappy-java 27; the distribution is for Linux and macOS on
+      <!-- rocksdbjni carries 15 native libraries, 92 MB, zstd-jni 17, lz4-java 9, and snappy-java 27; the distribution is for Linux and macOS on
            x86_64 and aarch64. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
@@ -126,6 +126,10 @@
                      modificationtime="${project.build.outputTimestamp}" whenempty="fail">
                   <zipfileset src="${com.github.luben:zstd-jni:jar}"
                               excludes="aix/,freebsd/,win/,linux/arm/,linux/i386/,linux/loongarch64/,linux/mips64/,linux/ppc64/,linux/ppc64le/,linux/riscv64/,linux/s390x/"/>
+                </zip>
+                <zip destfile="${project.build.directory}/trimmed/lz4-java-${lz4.version}.jar"
+                     modificationtime="${project.build.outputTimestamp}" whenempty="fail">
+                  <zipfileset src="${at.yawk.lz4:lz4-java:jar}" excludes="**/windows/,**/i386/,**/ppc64le/,**/riscv64/,**/s390x/"/>
                 </zip>
                 <basename property="snappy.jar" file="${org.xerial.snappy:snappy-java:jar}"/>
                 <zip destfile="${project.build.directory}/trimmed/${snappy.jar}"

@@ -105,6 +105,7 @@
       <excludes>
         <exclude>org.rocksdb:rocksdbjni</exclude>
         <exclude>com.github.luben:zstd-jni</exclude>
+        <exclude>at.yawk.lz4:lz4-java</exclude>
         <exclude>org.xerial.snappy:snappy-java</exclude>
         <exclude>org.bouncycastle:*</exclude>
         <exclude>com.google.api.grpc:proto-google-common-protos</exclude>
