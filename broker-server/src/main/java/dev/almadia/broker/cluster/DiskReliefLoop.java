@@ -92,15 +92,19 @@ final class DiskReliefLoop {
       NavigableMap<Integer, GetBrokerStatusResponse> answers) {
     NavigableMap<Integer, DiskRelief.Disk> disks = new TreeMap<>();
     answers.forEach((broker, answer) -> {
-      long deviceBytes = answer.getDiskBytes();
-      long reserveBytes =
-          answer.hasReserveBytes()
-              ? answer.getReserveBytes()
-              : Math.min(RESERVE_BYTES, deviceBytes / RESERVE_PART);
-      if (deviceBytes > 0) {
-        disks.put(broker, new DiskRelief.Disk(answer.getFreeBytes(), reserveBytes, deviceBytes));
+      if (answer.getDiskBytes() > 0) {
+        disks.put(broker, diskOf(answer));
       }
     });
     return disks;
+  }
+
+  static DiskRelief.Disk diskOf(GetBrokerStatusResponse answer) {
+    long deviceBytes = answer.getDiskBytes();
+    long reserveBytes =
+        answer.hasReserveBytes()
+            ? answer.getReserveBytes()
+            : Math.min(RESERVE_BYTES, deviceBytes / RESERVE_PART);
+    return new DiskRelief.Disk(answer.getFreeBytes(), reserveBytes, deviceBytes);
   }
 }

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster;
 
+import com.google.common.collect.Maps;
+import dev.almadia.broker.cluster.core.DiskRelief;
 import dev.almadia.broker.cluster.core.ReplicationRaises;
 import dev.almadia.broker.routing.Async;
+import dev.almadia.internal.v1.GetBrokerStatusResponse;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.OperationRecord;
 import io.grpc.Deadline;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,12 +55,18 @@ final class ReplicationRaiseLoop {
                 collector.sizes(),
                 (answers, sizes) ->
                     ReplicationRaises.next(
-                        context.image(), collector.links(), sizes, DiskReliefLoop.disks(answers)))
+                        context.image(), collector.links(), sizes, disks(answers)))
             .thenCompose(this::proposeAll)
             .exceptionally(thrown -> {
               LOG.warn("could not raise replication factors: {}", Async.errorOf(thrown).message());
               return null;
             });
+  }
+
+  /** A raise needs only the room, so a disk of unknown size counts too. */
+  private static Map<Integer, DiskRelief.Disk> disks(
+      Map<Integer, GetBrokerStatusResponse> answers) {
+    return Maps.transformValues(answers, DiskReliefLoop::diskOf);
   }
 
   private CompletableFuture<Void> proposeAll(List<MetadataCommand> commands) {
