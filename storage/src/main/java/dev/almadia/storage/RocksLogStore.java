@@ -519,16 +519,23 @@ public final class RocksLogStore implements LogStore {
   void closeFiles() {
     lifecycle.writeLock().lock();
     try {
-      if (closed) {
-        return;
+      // A second close would use native objects that the first has freed.
+      if (!closed) {
+        closed = true;
+        syncAndCloseAll();
       }
-      closed = true;
+    } finally {
+      lifecycle.writeLock().unlock();
+    }
+  }
+
+  private void syncAndCloseAll() {
+    try {
       writer.syncBeforeClose();
     } catch (IOException e) {
       throw new StoreException(Reason.IO, "cannot sync at the end: " + e, e);
     } finally {
       closeAll();
-      lifecycle.writeLock().unlock();
     }
   }
 
