@@ -116,7 +116,7 @@ public final class BrokerServices implements AutoCloseable {
     GroupHolds holds = groupHolds(running, groups.calls(), queues);
     retention = new RetentionLoop(running, running.partitions(), holds, queues.holds());
     retention.start();
-    RetentionImpacts impacts = retentionImpacts(parts, queues);
+    RetentionImpacts impacts = retentionImpacts(parts, holds, queues);
     segments = startSegments(config, running, leaders, holds);
     startScrub(config.scrub(), running);
     CompactionCalls compaction = new CompactionCalls(leaders, segments);
@@ -196,9 +196,15 @@ public final class BrokerServices implements AutoCloseable {
         .withQueues(queues.holds()::firstUnfinishedOf);
   }
 
-  private static RetentionImpacts retentionImpacts(ControlParts parts, QueueServices queues) {
+  private static RetentionImpacts retentionImpacts(
+      ControlParts parts, GroupHolds holds, QueueServices queues) {
     return new RetentionImpacts(
-        parts.context(), parts.router(), parts.forwarder(), parts.partitions(), queues.holds());
+        parts.context(),
+        parts.router(),
+        parts.forwarder(),
+        parts.partitions(),
+        holds,
+        queues.holds());
   }
 
   private static SegmentJobs startSegments(

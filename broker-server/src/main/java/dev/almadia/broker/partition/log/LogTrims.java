@@ -531,11 +531,13 @@ public final class LogTrims {
     });
   }
 
-  /** Finds exactly what is beyond these limits. It may throw NotLoaded. Read pool only. */
-  public TrimPoint preview(GroupView view, RetentionLimits wanted) {
+  /**
+   * Finds exactly what is beyond these limits and not held. It may throw NotLoaded. Read pool only.
+   */
+  public TrimPoint preview(GroupView view, RetentionLimits wanted, RetentionHold hold) {
     AppendTimeBounds timeBounds = timeBounds(view);
     RetentionLimits limits = effective(view, wanted);
-    TrimPoint whole = beyond(view, limits, RetentionHold.NONE);
+    TrimPoint whole = beyond(view, limits, hold);
     RetentionLimits.LogEnd end = end(view, limits);
     return segments.withList(list -> {
       int number = list.numberOf(whole.startOffset());
@@ -547,8 +549,7 @@ public final class LogTrims {
       Predicate<Segment> mayLoad =
           segment ->
               segment.equals(edge) || (!whole.isNothing() && cuts(view.logStartOffset(), segment));
-      return TrimPoint.beyond(
-          stablePart(of(view, list, timeBounds, mayLoad)), limits, end, RetentionHold.NONE);
+      return TrimPoint.beyond(stablePart(of(view, list, timeBounds, mayLoad)), limits, end, hold);
     });
   }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Computes the retention holds of topics with {@code retention.group}. It polls the groups'
@@ -78,11 +79,32 @@ public final class GroupHolds {
     if (group.isEmpty()) {
       return RetentionHold.NONE;
     }
+    return of(partition, config, progress(group, partition.topic().origin().getRevision()));
+  }
+
+  /**
+   * Reads the holds that a topic would have with planned settings, and remembers nothing. A group
+   * that cannot be read before the timeout holds everything, as it does for retention.
+   */
+  CompletableFuture<Function<PartitionOfTopic, RetentionHold>> planned(
+      TopicConfig config, Supplier<CompletableFuture<?>> timeout) {
+    if (config.getRetentionGroup().isEmpty()) {
+      return CompletableFuture.completedFuture(_ -> RetentionHold.NONE);
+    }
+    Progress unknown = new Progress(0, Map.of(), false, 0);
+    return Async.watched(groups.apply(config.getRetentionGroup()))
+        .handle((answer, thrown) ->
+            thrown == null ? new Progress(0, offsetsOf(answer), true, 0) : unknown)
+        .applyToEither(
+            timeout.get().thenApply(_ -> unknown),
+            progress -> partition -> of(partition, config, progress));
+  }
+
+  private RetentionHold of(PartitionOfTopic partition, TopicConfig config, Progress progress) {
     PartitionId id =
         new PartitionId(partition.topic().topicId(), partition.partition().partition());
     long bytes = config.getRetentionGroupMaxBytes();
-    Progress progress = progress(group, partition.topic().origin().getRevision());
-    OptionalLong unfinished = queues.apply(group, partition);
+    OptionalLong unfinished = queues.apply(config.getRetentionGroup(), partition);
     long committed =
         progress.offsets().getOrDefault(id, progress.isAnswered() ? unfinished.orElse(0) : 0);
     return new RetentionHold(

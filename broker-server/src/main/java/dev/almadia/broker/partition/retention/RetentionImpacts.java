@@ -6,13 +6,14 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
+import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
+import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -46,15 +47,22 @@ public final class RetentionImpacts {
   /** A partition that waits longer for the object store counts as unknown. */
   private static final long MEASURE_MS = 4000;
 
+  /** A topic's {@code retention.group} that is not read in this time counts as holding all. */
+  private static final long GROUP_MS = 2000;
+
   /**
    * A topic may have more partitions than the read pool can queue, so each lane takes this many.
    */
   private static final int LANE_PARTITIONS = 50;
 
+  /** What planned settings mean for one partition. */
+  private record Rules(RetentionLimits limits, RetentionHold hold) {}
+
   private final BrokerContext context;
   private final Router router;
   private final Forwarder forwarder;
   private final LocalPartitions partitions;
+  private final GroupHolds holds;
   private final QueueHolds queues;
 
   public RetentionImpacts(
@@ -62,11 +70,13 @@ public final class RetentionImpacts {
       Router router,
       Forwarder forwarder,
       LocalPartitions partitions,
+      GroupHolds holds,
       QueueHolds queues) {
     this.context = context;
     this.router = router;
     this.forwarder = forwarder;
     this.partitions = partitions;
+    this.holds = holds;
     this.queues = queues;
   }
 
@@ -138,16 +148,20 @@ public final class RetentionImpacts {
       MeasureRetentionRequest request) {
     Map<Long, PartitionImpact> impacts = new ConcurrentHashMap<>();
     List<CompletableFuture<?>> reads = new ArrayList<>();
+    var planned = holds.planned(request.getConfig(), () -> Async.pause(context, GROUP_MS));
     for (List<Long> some : Lists.partition(request.getGroupIdsList(), LANE_PARTITIONS)) {
       ReadPool lane = context.readPool().newLane();
       for (long raftGroupId : some) {
         GroupView view = context.raft().view(raftGroupId);
-        if (view != null && view.leads()) {
+        PartitionOfTopic placed = context.image().partitionOf(raftGroupId);
+        if (view != null && view.leads() && placed != null) {
           Partition partition = partitions.get(raftGroupId);
           reads.add(
               Async.watched(
-                      limitsOf(request, raftGroupId)
-                          .thenCompose(limits -> measure(partition, view, limits, lane))
+                      limitsOf(request, placed)
+                          .thenCombine(
+                              planned, (limits, holdOf) -> new Rules(limits, holdOf.apply(placed)))
+                          .thenCompose(rules -> measure(partition, view, rules, lane))
                           .thenAccept(impact -> impacts.put(raftGroupId, impact)))
                   .exceptionally(thrown -> {
                     LOG.debug("Raft group {} cannot be measured", raftGroupId, thrown);
@@ -164,38 +178,44 @@ public final class RetentionImpacts {
   }
 
   private CompletableFuture<RetentionLimits> limitsOf(
-      MeasureRetentionRequest request, long raftGroupId) {
+      MeasureRetentionRequest request, PartitionOfTopic placed) {
     RetentionLimits limits = RetentionLimits.of(request.getConfig());
     if (!request.getIsBuiltIn()) {
       return CompletableFuture.completedFuture(limits);
     }
     String group = request.getConfig().getRetentionGroup();
-    PartitionOfTopic placed = context.image().partitionOf(raftGroupId);
-    return placed == null
-        ? Async.refused(LeaderReads.noLeader(context, raftGroupId))
-        : queues
-            .confirmFirstPending(placed)
-            .thenApply(pending -> Math.min(pending, queues.firstUnfinished(placed, group)))
-            .thenApply(limits::sparing);
+    return queues
+        .confirmFirstPending(placed)
+        .thenApply(pending -> Math.min(pending, queues.firstUnfinished(placed, group)))
+        .thenApply(limits::sparing);
   }
 
   private CompletableFuture<PartitionImpact> measure(
-      Partition partition, GroupView view, RetentionLimits limits, ReadPool lane) {
+      Partition partition, GroupView view, Rules rules, ReadPool lane) {
     return partition
         .space()
         .isDiskLow()
-        .thenCompose(isLow -> partition.read(lane, () -> measure(partition, view, limits, isLow)));
+        .thenCompose(isLow -> partition.read(lane, () -> measure(partition, view, rules, isLow)));
   }
 
+  /**
+   * Held records count as removed, because they go once their group has passed them. They free no
+   * space yet.
+   */
   private PartitionImpact measure(
-      Partition partition, GroupView view, RetentionLimits limits, boolean isDiskLow) {
+      Partition partition, GroupView view, Rules rules, boolean isDiskLow) {
     try {
-      TrimPoint cut = partition.trims().preview(view, limits);
+      LogTrims trims = partition.trims();
+      TrimPoint cut = trims.preview(view, rules.limits(), RetentionHold.NONE);
+      TrimPoint now =
+          rules.hold().equals(RetentionHold.NONE)
+              ? cut
+              : trims.preview(view, rules.limits(), trims.effective(view, rules.hold()));
       return PartitionImpact.newBuilder()
           .setLogStartOffset(cut.startOffset())
           .setRecords(cut.records())
           .setBytes(cut.bytes())
-          .setFreedBytes(partition.space().freedBy(cut, isDiskLow))
+          .setFreedBytes(partition.space().freedBy(now, isDiskLow))
           .build();
     } catch (StoreException e) {
       context.raft().report(view.groupId(), e);

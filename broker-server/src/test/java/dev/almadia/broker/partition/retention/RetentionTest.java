@@ -180,6 +180,33 @@ class RetentionTest {
             () -> assertThat(partition("awaited").getLogStartOffset()).isBetween(51L, 120L));
   }
 
+  @Test
+  void aPreviewPromisesNoSpaceForWhatAGroupHolds() {
+    create("held", TopicConfig.newBuilder());
+    assertThat(write("held", 20, 10_000)).isEqualTo(200);
+    var config =
+        TopicConfig.newBuilder()
+            .setRetentionRecords(10)
+            .setRetentionGroup("slow")
+            .setRetentionGroupMaxBytes(1 << 30);
+    var request = update("held", config, "retention_records").toBuilder().setValidateOnly(true);
+    request
+        .getUpdateMaskBuilder()
+        .addPaths("config.retention_group")
+        .addPaths("config.retention_group_max_bytes");
+
+    RetentionImpact impact = topics(1).updateTopic(request.build()).getRetentionImpact();
+    assertThat(impact.getRecords()).as("the records that go in the end").isEqualTo(190);
+    assertThat(impact.hasFreedBytes()).isTrue();
+    assertThat(impact.getFreedBytes()).isZero();
+
+    commit("held", 50);
+    await()
+        .untilAsserted(() ->
+            assertThat(topics(2).updateTopic(request.build()).getRetentionImpact().getFreedBytes())
+                .isBetween(500_000L, 510_000L));
+  }
+
   private void commit(String topic, long offset) {
     var unused =
         GroupServiceGrpc.newBlockingStub(cluster.channel(3))
