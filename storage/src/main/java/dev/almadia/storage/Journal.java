@@ -70,6 +70,10 @@ final class Journal implements AutoCloseable {
 
   private final long fileBytes;
   private final CrashPoints points;
+
+  /** Files with lower numbers are from before this start. */
+  private final long firstNumber;
+
   private final Deque<FullFile> full = new ArrayDeque<>();
   private final Deque<Path> free = new ArrayDeque<>();
   private final Set<Path> retired = new HashSet<>();
@@ -98,6 +102,7 @@ final class Journal implements AutoCloseable {
   private Journal(JournalFile file, long lastRound, long fileBytes, CrashPoints points)
       throws IOException {
     this.file = file;
+    this.firstNumber = file.number();
     this.lastRound = lastRound;
     this.syncedRound = lastRound;
     this.firstRound = lastRound + 1;
@@ -294,11 +299,7 @@ final class Journal implements AutoCloseable {
         continue;
       }
       Path released = flushed.file().path();
-      // A file that one oversized round has enlarged is not reused, because it would keep that
-      // size.
-      if (free.size() < needed
-          && Files.size(released) <= fileBytes
-          && !retired.contains(released)) {
+      if (free.size() < needed && isReusable(flushed.file(), released, Files.size(released))) {
         free.add(released);
       } else {
         Files.delete(released);
@@ -310,11 +311,20 @@ final class Journal implements AutoCloseable {
   }
 
   /** Takes an emptied payload file for reuse, unless there are enough free files. */
-  boolean recycle(Path emptied, long bytes) {
-    return free.size() < FREE_FILES_MAX
-        && bytes <= fileBytes
-        && !retired.contains(emptied)
-        && free.add(emptied);
+  boolean recycle(JournalFile emptied, long bytes) {
+    Path path = emptied.payloadPath();
+    return free.size() < FREE_FILES_MAX && isReusable(emptied, path, bytes) && free.add(path);
+  }
+
+  /**
+   * A file that one oversized round has enlarged is not reused, because it would keep that size.
+   * Nor is one with holes, because a full disk could not take its rounds. {@link PayloadHoles}
+   * knows only those since this start, so the file system is asked about older files.
+   */
+  private boolean isReusable(JournalFile old, Path path, long bytes) {
+    return bytes <= fileBytes
+        && !retired.contains(path)
+        && (old.number() >= firstNumber || !SparseFiles.mayHaveHoles(path));
   }
 
   /** Keeps a file with a bad sector from being recycled, under either name. */

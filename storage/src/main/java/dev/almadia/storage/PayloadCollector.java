@@ -97,7 +97,7 @@ final class PayloadCollector implements AutoCloseable {
     return work.isDone() && steps.isEmpty();
   }
 
-  /** Whether the last run failed, or lacked the time or the space to empty a file. */
+  /** Whether the last run failed, planned holes, or left a file that it had chosen to empty. */
   boolean isUnfinished() {
     return isUnfinished;
   }
@@ -214,14 +214,16 @@ final class PayloadCollector implements AutoCloseable {
     }
     long usualWaste = Math.max(WASTE_FILES * fileBytes, neededBytes() / WASTE_PART);
     long endNanos = System.nanoTime() + pauseNanos + RUN_NANOS_MAX;
-    long punchedBytes = punch(census, lackingBytes, endNanos);
-    // The next run sees what the holes have really freed.
-    boolean isFinished = punchedBytes == 0;
+    if (maybePunch(census, lackingBytes, endNanos)) {
+      // Only the next run can tell whether anything is still lacking.
+      return false;
+    }
     Set<Long> wasteful = new TreeSet<>(census.lastingFilesToEmpty(usualWaste));
-    wasteful.addAll(
-        census.filesToEmpty(room.freeBytes() / WASTE_PART, lackingBytes - punchedBytes));
+    wasteful.addAll(census.filesToEmpty(room.freeBytes() / WASTE_PART, lackingBytes));
+    boolean isFinished = true;
     for (long file : wasteful) {
-      if (isOver(endNanos)) {
+      // Moves take space before they free any, so they must not outlast the lack that chose them.
+      if (isOver(endNanos) || (lackingBytes > 0 && room.lackingBytes() == 0)) {
         return false;
       }
       if (room.canMove(census.neededBytes(file), census.waste(file))) {
@@ -234,10 +236,8 @@ final class PayloadCollector implements AutoCloseable {
     return isFinished;
   }
 
-  /**
-   * Plans holes until the disk lacks nothing or the time is up, and returns how much less it lacks.
-   */
-  private long punch(PayloadCensus census, long lackingBytes, long endNanos)
+  /** Plans holes until they cover the lack or the time is up, and returns whether there are any. */
+  private boolean maybePunch(PayloadCensus census, long lackingBytes, long endNanos)
       throws RocksDBException {
     PayloadHoles holes = files.payloadHoles();
     List<PayloadHoles.Plan> plans = new ArrayList<>();
@@ -256,7 +256,7 @@ final class PayloadCollector implements AutoCloseable {
     if (!plans.isEmpty()) {
       submit(new Step(List.of(), List.of(), plans));
     }
-    return Math.min(freedBytes, lackingBytes);
+    return !plans.isEmpty();
   }
 
   private boolean isOver(long endNanos) {

@@ -179,15 +179,16 @@ final class PayloadFiles implements AutoCloseable {
     holes.clear();
     List<Long> surplus = new ArrayList<>();
     for (long file : emptied) {
-      Path path = new JournalFile(files.journalFolder(), file).payloadPath();
+      JournalFile old = new JournalFile(files.journalFolder(), file);
       Long bytes = sizes.remove(file);
       // A lent file is deleted instead of recycled: a socket may still be sending it, and must not
       // get another topic's records.
       boolean wasLent = files.payloads().recall(file);
       // So is one with holes: it lacks blocks, and a punch may still be waiting for it.
       boolean hasHoles = files.payloadHoles().forget(file);
-      boolean isReusable = !wasLent && !hasHoles && !room.isScarce() && Files.isWritable(path);
-      if (bytes != null && !(isReusable && journal.recycle(path, bytes))) {
+      boolean isReusable =
+          !wasLent && !hasHoles && !room.isScarce() && Files.isWritable(old.payloadPath());
+      if (bytes != null && !(isReusable && journal.recycle(old, bytes))) {
         surplus.add(file);
       } else {
         files.payloads().onFreed(file);
@@ -244,8 +245,12 @@ final class PayloadFiles implements AutoCloseable {
     return placer.hasFormat();
   }
 
+  /**
+   * Whether the next run may start. On a low disk it waits for holes and deletions, or it would
+   * move payloads for a lack that they cure. Otherwise it does not wait, because they are paced.
+   */
   boolean isIdle() {
-    return !awaitsSync() && collector.isIdle();
+    return !awaitsSync() && collector.isIdle() && (deletions.isDone() || room.lackingBytes() == 0);
   }
 
   private boolean awaitsSync() {

@@ -12,13 +12,18 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Punches holes into files with Linux's fallocate(2), for which Java has no method. Any thread. */
+/** Punches and finds holes with Linux's system calls, for which Java has no methods. Any thread. */
 final class SparseFiles {
+  private static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
+
+  private static final int O_RDONLY_CLOEXEC = 0x80000;
   private static final int O_WRONLY_CLOEXEC = 0x80001;
+  private static final int SEEK_HOLE = 4;
   private static final int PUNCH_HOLE_KEEP_SIZE = 3;
   private static final int ENOSPC = 28;
 
@@ -34,25 +39,54 @@ final class SparseFiles {
    */
   static void punch(Path file, List<Range> ranges) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      Call open = new Call(arena, "open", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
-      Call close = new Call(arena, "close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
       Call fallocate =
           new Call(
               arena,
               "fallocate",
               FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG));
-      int descriptor = open.run(arena.allocateFrom(file.toString()), O_WRONLY_CLOEXEC);
-      try {
+      try (OpenFile open = new OpenFile(arena, file, O_WRONLY_CLOEXEC)) {
         for (Range range : ranges) {
-          int _ = fallocate.run(descriptor, PUNCH_HOLE_KEEP_SIZE, range.position(), range.bytes());
+          long _ =
+              fallocate.run(open.descriptor, PUNCH_HOLE_KEEP_SIZE, range.position(), range.bytes());
         }
-      } finally {
-        int _ = close.run(descriptor);
       }
     }
     // A file system may count the blocks as free only after its next commit.
     try (FileChannel channel = FileChannel.open(file)) {
       SafeFiles.sync(channel, true);
+    }
+  }
+
+  /** Whether a file has a hole, or that cannot be found out. Only Linux gets holes punched. */
+  static boolean mayHaveHoles(Path file) {
+    if (!IS_LINUX) {
+      return false;
+    }
+    try (Arena arena = Arena.ofConfined();
+        OpenFile open = new OpenFile(arena, file, O_RDONLY_CLOEXEC)) {
+      Call lseek =
+          new Call(arena, "lseek", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT));
+      long bytes = Files.size(file);
+      // The end of a file counts as its last hole.
+      return bytes > 0 && lseek.run(open.descriptor, 0L, SEEK_HOLE) < bytes;
+    } catch (IOException _) {
+      return true;
+    }
+  }
+
+  private static final class OpenFile implements AutoCloseable {
+    private final Call close;
+    private final int descriptor;
+
+    OpenFile(Arena arena, Path file, int flags) throws IOException {
+      Call open = new Call(arena, "open", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
+      close = new Call(arena, "close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+      descriptor = Math.toIntExact(open.run(arena.allocateFrom(file.toString()), flags));
+    }
+
+    @Override
+    public void close() throws IOException {
+      long _ = close.run(descriptor);
     }
   }
 
@@ -78,12 +112,12 @@ final class SparseFiles {
       }
     }
 
-    int run(Object... arguments) throws IOException {
+    long run(Object... arguments) throws IOException {
       List<Object> all = new ArrayList<>(List.of(arguments));
       all.addFirst(errno);
-      int result;
+      long result;
       try {
-        result = (Integer) handle.invokeWithArguments(all);
+        result = ((Number) handle.invokeWithArguments(all)).longValue();
       } catch (Throwable e) {
         throw new IllegalStateException("the call of " + name + " failed", e);
       }

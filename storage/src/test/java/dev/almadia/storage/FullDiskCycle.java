@@ -58,6 +58,47 @@ public final class FullDiskCycle {
     }
   }
 
+  /**
+   * Deletes a small log beside a large one, on a disk that lacks a little less than its holes free.
+   * Nothing else may write to that disk.
+   */
+  public static void runWithHoles(Path directory) {
+    StoreOptions options = StoreOptions.small().withMemtableBytes(4 << 20);
+    try (RocksLogStore store = RocksLogStore.open(directory, options)) {
+      store.allowNewestFormat();
+      store.write(TestLog.synced(TestLog.create(LARGE_GROUP), TestLog.create(SMALL_GROUP)));
+      for (int index = 1; index <= 40; index++) {
+        store.write(
+            TestLog.synced(
+                TestLog.append(SMALL_GROUP, TestLog.entries(SMALL_GROUP, 1, index, index, 100_000)),
+                TestLog.append(
+                    LARGE_GROUP, TestLog.entries(LARGE_GROUP, 1, index, index, 900_000))));
+      }
+      PayloadWork.flush(store);
+    }
+    try (RocksLogStore store = RocksLogStore.open(directory, options)) {
+      store.write(append(LARGE_GROUP, 41, 100));
+      PayloadWork.collect(store);
+      long reserveBytes = store.freeBytes() + 3_200_000;
+      store.setReserve(reserveBytes);
+
+      store.write(TestLog.synced(TestLog.destroy(SMALL_GROUP)));
+      Waiting.until(() -> {
+        if (store.wantsSync()) {
+          store.write(TestLog.synced());
+        }
+        return store.freeBytes() >= reserveBytes;
+      });
+
+      for (int index = 42; index < 50; index++) {
+        store.write(append(LARGE_GROUP, index, 100));
+        PayloadWork.collect(store);
+        assertThat(store.freeBytes()).as("writes stay accepted").isGreaterThan(reserveBytes);
+      }
+      assertThat(store.counters().movedBytes()).isZero();
+    }
+  }
+
   private static WriteRound append(long groupId, int index, int bytes) {
     return TestLog.synced(
         TestLog.append(groupId, TestLog.entries(groupId, 1, index, index, bytes)));

@@ -381,10 +381,14 @@ class PayloadFilesTest {
 
   /** Fills files in which group 1 has a twentieth of the bytes. */
   private void fillUnevenly() {
+    fillUnevenly(16);
+  }
+
+  private void fillUnevenly(int rounds) {
     store.close();
     store = RocksLogStore.open(temp, StoreOptions.small().withMemtableBytes(4 << 20));
     store.allowNewestFormat();
-    for (int index = 1; index <= 16; index++) {
+    for (int index = 1; index <= rounds; index++) {
       store.write(
           synced(
               append(1, entries(1, 1, index, index, BYTES), index),
@@ -426,6 +430,41 @@ class PayloadFilesTest {
     Waiting.until(() -> Files.notExists(before.get(0)));
     assertThat(before.subList(1, before.size())).isNotEmpty().allMatch(Files::exists);
     assertHolds(1, 1, 2, 16);
+  }
+
+  @Test
+  void movesEndOnceNothingIsLacking() throws Exception {
+    fillUnevenly(48);
+    // Lent files get no holes.
+    for (JournalFile file : JournalFile.payloadFiles(temp.resolve("journal"))) {
+      assertThat(store.files().payloads().lend(file)).isNotNull();
+    }
+    store.write(synced(destroy(1)));
+    collect();
+    store.setReserve(Long.MAX_VALUE);
+    awaitStep();
+
+    store.setReserve(0);
+    collect();
+
+    // The collector is at most five steps ahead, which are three files of six rounds.
+    assertThat(store.counters().movedBytes()).isBetween(1L, 3L * 6 * 22 * BYTES);
+    assertHolds(2, 1, 1, 22 * 48);
+  }
+
+  @Test
+  void aRunThatPlansHolesMovesNothing() {
+    fillUnevenly();
+    store.write(synced(destroy(1)));
+    collect();
+    store.setReserve(Long.MAX_VALUE);
+
+    awaitStep();
+    assertThat(store.payloads().collector().poll(0).holes()).isNotEmpty();
+    Waiting.until(() -> store.payloads().isIdle() || store.payloads().wantsSync());
+
+    assertThat(store.payloads().wantsSync()).isFalse();
+    assertThat(store.payloads().collector().isUnfinished()).isTrue();
   }
 
   @Test

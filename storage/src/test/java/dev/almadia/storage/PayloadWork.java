@@ -3,6 +3,8 @@ package dev.almadia.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
@@ -25,17 +27,30 @@ final class PayloadWork {
   }
 
   /**
-   * Ends the collector's current run, and then runs it until it moves nothing. One run would not do
-   * on a slow machine, because a run has a time limit.
+   * Ends the collector's current run, and then runs it until it neither moves nor punches. One run
+   * would not do, because it has a time limit, and moves nothing after it has planned holes.
    */
   static void collect(RocksLogStore store) {
     finishRun(store);
     long movedBytes;
+    long holeBytes;
     do {
       movedBytes = store.counters().movedBytes();
+      holeBytes = holeBytes(store);
       store.payloads().collect();
       finishRun(store);
-    } while (store.counters().movedBytes() > movedBytes);
+    } while (store.counters().movedBytes() > movedBytes || holeBytes(store) > holeBytes);
+  }
+
+  /** The size of the holes that were planned since the store was opened, in files that it keeps. */
+  static long holeBytes(RocksLogStore store) {
+    try {
+      return JournalFile.payloadFiles(store.files().journalFolder()).stream()
+          .mapToLong(file -> store.files().payloadHoles().bytes(file.number()))
+          .sum();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static void finishRun(RocksLogStore store) {

@@ -227,6 +227,27 @@ class ReleasedFilesTest {
   }
 
   @Test
+  void aFileWithHolesIsNotRecycledAfterARestart() throws Exception {
+    fill(1, 19, LARGE_BYTES);
+    List<Path> before = payloadFiles().stream().map(JournalFile::payloadPath).toList();
+    trim(GONE, 2);
+    assertThat(punch()).isPositive();
+    List<Path> withHoles = before.stream().filter(SparseFiles::mayHaveHoles).toList();
+    assertThat(withHoles).containsExactly(before.getFirst());
+    restart();
+
+    store.write(synced(destroy(GONE), destroy(KEPT)));
+    PayloadWork.collect(store);
+    store.close();
+
+    assertThat(before)
+        .filteredOn(Files::exists)
+        .as("the files that wait to be recycled")
+        .isNotEmpty()
+        .doesNotContainAnyElementsOf(withHoles);
+  }
+
+  @Test
   void aFileThatASocketMaySendGetsNoHoles() throws Exception {
     fill(1, 19, LARGE_BYTES);
     for (JournalFile file : payloadFiles()) {

@@ -35,6 +35,16 @@ class FullStoreTest {
   }
 
   @Test
+  void holesThatCureTheLackMoveNothingAndWritesStayAccepted() throws Exception {
+    assumeTrue(Volume.missing().isEmpty(), () -> "a disk of its own " + Volume.missing().get());
+    Path mounted = Files.createDirectory(temp.resolve("mounted"));
+    try (CleanupLog cleanupLog = CleanupLog.open(temp.resolve("ledger"))) {
+      var _ = Volume.create(cleanupLog, temp.resolve("image"), mounted);
+      FullDiskCycle.runWithHoles(mounted.resolve("data"));
+    }
+  }
+
+  @Test
   void aDirectoryOpensWithoutRoomForTheProcessId() throws Exception {
     assumeTrue(Volume.missing().isEmpty(), () -> "a disk of its own " + Volume.missing().get());
     Path mounted = Files.createDirectory(temp.resolve("mounted"));
