@@ -14,11 +14,11 @@ from almadia.v1 import consume_pb2 as pb, consumer_service_pb2_grpc as stubs
 from scripted import HANG_SECONDS, serving
 
 
-def fill(client, count, partitions=1):
+def fill(client, count, partitions=1, ids="id"):
     client.create_topic("t", partitions, exist_ok=True)
     with client.producer() as producer:
         for number in range(count):
-            producer.send("t", str(number), partition=number % partitions, record_id=f"id-{number}")
+            producer.send("t", str(number), partition=number % partitions, record_id=f"{ids}-{number}")
 
 
 def numbers(records):
@@ -80,7 +80,7 @@ def test_a_cancelled_wait_keeps_the_gathered_records(client, almadia_broker):
             batches = consumer.batches(4, 3600)
             with pytest.raises(asyncio.TimeoutError):
                 await asyncio.wait_for(anext(batches), 0.2)
-            fill(client, 2)
+            fill(client, 2, ids="later")
             return await anext(batches)
 
     fill(client, 2)
