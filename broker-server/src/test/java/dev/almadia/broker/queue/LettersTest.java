@@ -12,6 +12,7 @@ import dev.almadia.broker.Waits;
 import dev.almadia.broker.coordinator.TransactionCalls;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.v1.CommitOffsetsRequest;
+import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.DeleteGroupRequest;
@@ -19,6 +20,7 @@ import dev.almadia.v1.DeleteOffsetsRequest;
 import dev.almadia.v1.DeleteQueueGroupRequest;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetQueueGroupRequest;
+import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.ListDeadLettersResponse;
@@ -367,6 +369,20 @@ class LettersTest {
             redriveAll(queue, true).stream().mapToInt(RedriveDeadLettersResponse::getSkipped).sum())
         .isEqualTo(12_000 - answer.getSkipped());
     assertThat(offsets(queue)).isEmpty();
+  }
+
+  @Test
+  void aTopicThatIsCreatedFromADescribedOneKeepsTheBuiltInRetention() {
+    var topics = queue("model", 1).topics();
+    Topic model = topics.getTopic(GetTopicRequest.newBuilder().setTopic("model").build()).getTopic();
+    var copy = Topic.newBuilder().setTopic("model-copy").setPartitions(1);
+    copy.setConfig(model.getConfig()).setSources(model.getSources());
+
+    Topic created =
+        topics.createTopic(CreateTopicRequest.newBuilder().setTopic(copy).build()).getTopic();
+
+    assertThat(created.getConfig()).isEqualTo(model.getConfig());
+    assertThat(created.getSources().getOwnList()).doesNotContain("retention.time");
   }
 
   @Test

@@ -33,6 +33,7 @@ public final class TopicConfigs {
   static final String RETENTION_RECORDS = "retention.records";
   static final String RETENTION_GROUP = "retention.group";
   static final String RETENTION_GROUP_MAX_BYTES = "retention.group.max.bytes";
+  private static final long BUILT_IN_TIME_MS = 7 * 24 * 3_600_000L;
   static final String COMPACTION = "compaction";
   static final String COMPACTION_MIN_AGE = "compaction.min.age";
   static final String COMPACTION_MAX_AGE = "compaction.max.age";
@@ -379,13 +380,29 @@ public final class TopicConfigs {
     if (DedupWindow.isUnset(topic)) {
       settings.remove(DEDUP_WINDOW);
     }
+    if (hasBuiltInTime(topic)) {
+      // A file would make the time a choice, which also removes a queue's unfinished jobs.
+      settings.remove(RETENTION_TIME);
+    }
     for (String key : SWITCHES) {
-      if (topic.getSources().getOwnList().contains(key)
-          || topic.getSources().getClusterList().contains(key)) {
+      if (isChosen(topic, key)) {
         settings.putIfAbsent(key, OFF);
       }
     }
     return settings;
+  }
+
+  /** A mirror copies a time without its source. A compacted topic's built-in time is forever. */
+  private static boolean hasBuiltInTime(Topic topic) {
+    TopicConfig config = topic.getConfig();
+    return config.getRetentionTimeMs() == BUILT_IN_TIME_MS
+        && config.getCompaction() != Compaction.COMPACTION_ON
+        && (!isChosen(topic, RETENTION_TIME) || config.hasMirroredFrom());
+  }
+
+  private static boolean isChosen(Topic topic, String key) {
+    return topic.getSources().getOwnList().contains(key)
+        || topic.getSources().getClusterList().contains(key);
   }
 
   /** The settings as the command line would have them. */

@@ -287,6 +287,18 @@ class CompactionCommandsTest {
   }
 
   @Test
+  void anExportNamesSevenDaysOnlyIfSomebodyChoseThem() {
+    out("topics create unchosen");
+    out("topics create weekly --config retention.time=7d");
+    String file = out("topics export unchosen");
+
+    CLUSTER.run("apply -f -", file.replace("unchosen", "unchosen-copy")).succeeds();
+
+    assertThat(out("topics describe unchosen-copy")).containsPattern("retention.time +7d +built-in");
+    assertThat(out("topics export weekly")).contains("retention.time: 7d");
+  }
+
+  @Test
   void aFileThatStartsCompactionKeepsTheRetentionThatItNames() {
     out("topics create named");
     out("topics create unnamed");

@@ -205,7 +205,7 @@ public final class QueueRules {
           "QUEUE_HOLDS_RETENTION",
           resourceOf(group.getGroup(), target),
           holdOf(group, target, "a pending dead letter", ageMs),
-          "redrive its dead letters, or trim the topic; see: almadia queues dead-letters "
+          "read their reasons, and trim the topic or run: almadia queues redrive --republish "
               + quoted);
     }
   }

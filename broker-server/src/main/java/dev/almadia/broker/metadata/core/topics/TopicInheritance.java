@@ -82,13 +82,21 @@ public final class TopicInheritance {
       boolean isSet =
           setting.isSetIn(request.getTopic().getConfig())
               && !asked.getClusterList().contains(setting.key());
-      if (isSet || asked.getOwnList().contains(setting.key())) {
+      if (asked.getOwnList().contains(setting.key())
+          || (isSet && !isCopiedBuiltIn(setting, request.getTopic()))) {
         next.own.add(setting.key());
-      } else {
+      } else if (!isSet) {
         next.take(setting);
       }
     }
     return request.toBuilder().setTopic(next.result()).build();
+  }
+
+  /** A program that creates a topic from a described one has not chosen the built-in time. */
+  private static boolean isCopiedBuiltIn(TopicSetting setting, Topic topic) {
+    return setting == TopicSetting.RETENTION_TIME_MS
+        && topic.hasSources()
+        && BuiltInRetention.isOf(topic.getConfig(), topic.getSources());
   }
 
   private void takeCounts(SettingSources asked) {
