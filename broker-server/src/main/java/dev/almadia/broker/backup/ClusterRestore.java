@@ -225,7 +225,7 @@ public final class ClusterRestore {
             .setConfig(present == null ? request.getConfig() : present.config());
       }
       return restores
-          .plan(create.build(), cluster, saved)
+          .plan(create.build(), cluster, saved, catalog.getQueueGroupsList())
           .thenAccept(plan -> topics.put(saved.getTopic().getTopicId(), new Planned(saved, plan)))
           .exceptionallyCompose(thrown -> leaveOut(saved, thrown));
     }

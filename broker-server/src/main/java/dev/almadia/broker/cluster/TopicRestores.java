@@ -11,10 +11,8 @@ import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
-import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicSources;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
-import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.Bucket;
@@ -30,6 +28,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.v1.CreateTopicRequest;
@@ -190,7 +189,7 @@ public final class TopicRestores {
       CreateTopicRequest request, SavedCluster cluster, String name) {
     return read(store -> cluster.topic(store, name))
         .thenCompose(saved ->
-            plan(request, cluster, saved)
+            plan(request, cluster, saved, List.of())
                 .thenCombine(
                     read(store -> cluster.problems(store, saved)),
                     (plan, problems) -> {
@@ -249,15 +248,20 @@ public final class TopicRestores {
   public CompletableFuture<Plan> plan(
       CreateTopicRequest request, String clusterId, CatalogTopic saved) {
     return cluster(FIELD, clusterId, request.getRestoreHistory())
-        .thenCompose(cluster -> plan(request, cluster, saved));
+        .thenCompose(cluster -> plan(request, cluster, saved, List.of()));
   }
 
   /**
    * Plans the restore of a catalog's topic, and writes nothing. The request's settings override the
    * saved ones.
+   *
+   * @param queueGroups those that are restored with the topic
    */
   public CompletableFuture<Plan> plan(
-      CreateTopicRequest request, SavedCluster cluster, CatalogTopic saved) {
+      CreateTopicRequest request,
+      SavedCluster cluster,
+      CatalogTopic saved,
+      List<StoredQueueGroup> queueGroups) {
     Topic asked = request.getTopic();
     int partitions = saved.getGroupIdsCount();
     if (asked.getPartitions() != 0 && asked.getPartitions() != partitions) {
@@ -285,7 +289,7 @@ public final class TopicRestores {
       report.addAllHistories(cluster.histories(Stream.of()));
       return CompletableFuture.completedFuture(new Plan(create, null, List.of(), report.build()));
     }
-    RetentionLimits limits = RetentionLimits.of(TopicConfigs.withDefaults(topic.getConfig()));
+    RestoredLimits limits = new RestoredLimits(create.getTopic(), queueGroups);
     return readPartitions(cluster, saved, limits)
         .thenApply(all -> {
           all.forEach(one -> add(one.report, report));
@@ -305,7 +309,7 @@ public final class TopicRestores {
   }
 
   private CompletableFuture<List<Planned>> readPartitions(
-      SavedCluster cluster, CatalogTopic saved, RetentionLimits limits) {
+      SavedCluster cluster, CatalogTopic saved, RestoredLimits limits) {
     long nowMs = context.wallMillis();
     Function<List<Integer>, CompletableFuture<List<Planned>>> readSome =
         numbers ->
@@ -317,7 +321,7 @@ public final class TopicRestores {
                     new Planned(
                         Pins.Pin.of(one),
                         TieringRules.restoredEnd(one.manifest().list()),
-                        one.report(number, limits, nowMs),
+                        one.report(number, limits.of(number), nowMs),
                         one.warnings()));
               }
               return some;

@@ -109,7 +109,9 @@ public record SavedPartition(
     long endBytes = list.state().getEndBytes();
     return Map.of(
         "retention.time",
-        share(segment.getFirstAppendMs(), segment.getLastAppendMs(), nowMs, limits.timeMs()),
+        Math.min(
+            share(segment.getFirstAppendMs(), segment.getLastAppendMs(), nowMs, limits.timeMs()),
+            share(segment.getFirstOffset(), segment.getEndOffset(), limits.sparedOffset(), 0)),
         "retention.bytes",
         share(list.startBytes(number), list.startBytes(number + 1), endBytes, limits.bytes()),
         "retention.records",
