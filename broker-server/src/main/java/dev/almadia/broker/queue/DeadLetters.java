@@ -82,6 +82,9 @@ final class DeadLetters {
   private volatile String lastError = "";
   private volatile boolean wasDenied;
 
+  // Written when a transaction begins and ends, read by lists of jobs.
+  private volatile List<Long> committing = List.of();
+
   DeadLetters(BrokerContext broker, TransactionServices transactions) {
     this.broker = broker;
     this.rights = new QueueRights(broker);
@@ -111,6 +114,11 @@ final class DeadLetters {
     return topic != null && topic.topicId() == queue.group().getDeadLetterTopicId() ? topic : null;
   }
 
+  /** The jobs of the running transaction. It can finish a row before its letter is readable. */
+  List<Long> committing() {
+    return committing;
+  }
+
   void retry(QueueLane lane) {
     if (hasFailed.getAndSet(false)) {
       isBusy.set(false);
@@ -130,6 +138,7 @@ final class DeadLetters {
     if (dead.isEmpty() || isBusy.getAndSet(true)) {
       return;
     }
+    committing = dead.stream().map(one -> one.row().offset()).toList();
     Async.whenDone(
         Async.ifAccepted(
                 rights.checkDeadLetter(facts.queue()),
@@ -141,11 +150,13 @@ final class DeadLetters {
                     .begin(TIMEOUT_MS, CALL)
                     .thenCompose(handle -> commit(lane, facts.queue(), letters, handle))),
         committed -> {
+          committing = List.of();
           failures.set(0);
           isBusy.set(false);
           maybeWrite(lane);
         },
         error -> {
+          committing = List.of();
           lastError = error.message();
           wasDenied = error.reason() == ErrorReason.ERROR_REASON_ACCESS_DENIED;
           if (failures.incrementAndGet() == FAILURES_SHOWN) {

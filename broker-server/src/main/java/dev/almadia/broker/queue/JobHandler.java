@@ -21,13 +21,21 @@ import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
 import dev.almadia.v1.ChangeJobRequest;
 import dev.almadia.v1.ChangeJobResponse;
+import dev.almadia.v1.JobState;
 import dev.almadia.v1.ListJobsRequest;
 import dev.almadia.v1.ListJobsResponse;
+import dev.almadia.v1.OpenJob;
+import dev.almadia.v1.RedriveRequest;
 import io.grpc.Deadline;
+import java.util.HashSet;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Serves ListJobs and ChangeJob. Any thread; nothing blocks. */
 final class JobHandler {
@@ -65,6 +73,43 @@ final class JobHandler {
           page.next();
           return page.answer;
         });
+  }
+
+  /** Those of the request's jobs that are dead, and whose letters may not be readable yet. */
+  CompletableFuture<Set<Long>> awaitingLetters(RedriveRequest request, CallContext call) {
+    return lookup
+        .find(request.getGroup(), request.getTopic(), List.of(request.getPartition()), call)
+        .thenCompose(queue -> {
+          CallLaneRequest.Builder list =
+              CallLaneRequest.newBuilder().setLane(queue.lane(request.getPartition()));
+          list.getListJobsBuilder()
+              .getRequestBuilder()
+              .setState(JobState.JOB_STATE_DEAD)
+              .setPageSize(PAGE_MAX);
+          return collectDead(list, new TreeSet<>(request.getOffsetsList()), new HashSet<>(), call);
+        });
+  }
+
+  private CompletableFuture<Set<Long>> collectDead(
+      CallLaneRequest.Builder list, NavigableSet<Long> wanted, Set<Long> dead, CallContext call) {
+    if (wanted.isEmpty()) {
+      return CompletableFuture.completedFuture(dead);
+    }
+    list.getListJobsBuilder().setFromOffset(wanted.first());
+    return calls
+        .call(list.build(), leaders.budget(call.deadline()), Retryable::isForRepeatable)
+        .thenComposeAsync(
+            page -> {
+              Stream.concat(
+                      page.getJobsList().stream().map(OpenJob::getOffset),
+                      page.getCommittingOffsetsList().stream())
+                  .filter(wanted::contains)
+                  .forEach(dead::add);
+              return page.hasNextJobOffset()
+                  ? collectDead(list, wanted.tailSet(page.getNextJobOffset(), true), dead, call)
+                  : CompletableFuture.completedFuture(dead);
+            },
+            Async.timer(broker));
   }
 
   /** The token of the page that begins at a job. */

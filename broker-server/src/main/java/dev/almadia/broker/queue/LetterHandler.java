@@ -64,22 +64,19 @@ final class LetterHandler {
   private final BrokerContext broker;
   private final QueueLookup lookup;
   private final Parts parts;
+  private final JobHandler jobs;
   private final KeptJobs kept;
 
   /** By group, while it has redrives. Guarded by this. */
   private final Map<String, Turns> turns = new HashMap<>();
 
-  LetterHandler(
-      Leaders leaders,
-      QueueLookup lookup,
-      LetterStore store,
-      LetterRedrive.Reopener reopener,
-      KeptJobs kept) {
+  LetterHandler(Leaders leaders, QueueLookup lookup, Parts parts, JobHandler jobs, KeptJobs kept) {
+    this.jobs = jobs;
     this.kept = kept;
     this.leaders = leaders;
     this.broker = leaders.broker();
     this.lookup = lookup;
-    this.parts = new Parts(broker, store, reopener);
+    this.parts = parts;
   }
 
   private void requireRead(String topic, CallContext call, MethodDescriptor<?, ?> method) {
@@ -244,7 +241,7 @@ final class LetterHandler {
                       .store
                       .open(group, topic)
                       .thenCompose(log -> {
-                        OffsetRedrive redrive = new OffsetRedrive(parts, log, request, call);
+                        OffsetRedrive redrive = new OffsetRedrive(parts, jobs, log, request, call);
                         return redrive.search().thenCompose(found -> enqueue(group, redrive::run));
                       }));
         });

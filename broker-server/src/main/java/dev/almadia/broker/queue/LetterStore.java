@@ -13,6 +13,8 @@ import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.partition.read.FetchHandler;
 import dev.almadia.broker.partition.read.PartitionReads;
@@ -41,6 +43,7 @@ import dev.almadia.v1.Record;
 import dev.almadia.v1.StoredBatch;
 import io.grpc.Context;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +115,26 @@ final class LetterStore {
         });
   }
 
+  /** The same partitions with their present bounds. */
+  CompletableFuture<Log> refresh(Log log) {
+    return bounds(log.topic, log.topic.partitions())
+        .thenApply(bounds -> new Log(log.group, log.topic, bounds));
+  }
+
+  /** The log of each group up to one partition. It asks only that one, so the others look empty. */
+  CompletableFuture<List<Log>> openPartition(
+      List<String> groups, MetadataImage.PartitionOfTopic placed) {
+    TopicImage topic = placed.topic();
+    return bounds(topic, List.of(placed.partition()))
+        .thenApply(found -> {
+          int partition = placed.partition().partition();
+          List<FoundPlace> bounds =
+              new ArrayList<>(Collections.nCopies(partition, FoundPlace.getDefaultInstance()));
+          bounds.addAll(found);
+          return groups.stream().map(group -> new Log(group, topic, bounds)).toList();
+        });
+  }
+
   private CompletableFuture<List<FoundPlace>> bounds(TopicImage topic, List<PartitionImage> some) {
     List<PositionLookup.Query> queries =
         some.stream()
@@ -151,10 +174,17 @@ final class LetterStore {
         PartitionRecord one = stored.getOrDefault(partition, PartitionRecord.getDefaultInstance());
         RedriveCursor cursor = new RedriveCursor(one.getCommittedOffset(), one.getNote());
         cursor.advanceTo(log.start(partition));
+        if (packsMarks()) {
+          cursor.allowPacking();
+        }
         cursors.add(cursor);
       }
       return cursors;
     });
+  }
+
+  boolean packsMarks() {
+    return Features.isUsed(Feature.PACKED_MARKS, broker.image());
   }
 
   CompletableFuture<Ok> commit(Log log, int partition, RedriveCursor cursor, String principal) {

@@ -80,7 +80,9 @@ final class LocalLanes {
         lane.activity.heard(request.getAnnounce().getNamesList());
         yield CompletableFuture.completedFuture(answer);
       }
-      case LIST_JOBS -> listJobs(lane, request.getListJobs());
+      case LIST_JOBS ->
+          listJobs(lane, request.getListJobs())
+              .thenApply(page -> page.addAllCommittingOffsets(lane.deadLetters.committing()));
       case CHANGE_JOB ->
           lane.inStep(step -> step.change(request.getChangeJob()))
               .thenApply(before -> answer.addJobs(before.value()));

@@ -91,14 +91,12 @@ public final class NeededRecords implements QueueHolds {
   public CompletableFuture<Long> confirmFirstPending(PartitionOfTopic placed) {
     return broker
         .metadataBarrier(null)
-        .thenComposeAsync(
-            passed ->
-                Async.all(
-                    broker.image().queueGroups().values().stream()
-                        .filter(group -> sendsLettersTo(group, placed.topic()))
-                        .map(group -> firstPending(group.getGroup(), placed))
-                        .toList()),
-            Async.timer(broker))
+        .thenComposeAsync(passed -> openLogs(placed), Async.timer(broker))
+        .thenCompose(logs ->
+            Async.all(
+                logs.stream()
+                    .map(log -> firstPending(log, placed.partition().partition()))
+                    .toList()))
         .thenApply(offsets -> offsets.stream().reduce(NOTHING, Math::min));
   }
 
@@ -107,15 +105,21 @@ public final class NeededRecords implements QueueHolds {
     return group.getConfig().getDeadLetterTopic().equals(topic.name());
   }
 
-  private CompletableFuture<Long> firstPending(String group, PartitionOfTopic placed) {
-    int partition = placed.partition().partition();
+  private CompletableFuture<List<LetterStore.Log>> openLogs(PartitionOfTopic placed) {
+    List<String> groups =
+        broker.image().queueGroups().values().stream()
+            .filter(group -> sendsLettersTo(group, placed.topic()))
+            .map(StoredQueueGroup::getGroup)
+            .toList();
+    return groups.isEmpty()
+        ? CompletableFuture.completedFuture(List.of())
+        : letters.openPartition(groups, placed);
+  }
+
+  private CompletableFuture<Long> firstPending(LetterStore.Log log, int partition) {
     return letters
-        .open(group, placed.topic().name())
-        .thenCompose(log ->
-            letters
-                .cursors(log)
-                .thenCompose(
-                    cursors -> search(log, partition, cursors.get(partition), 0, READS_MAX)));
+        .cursors(log)
+        .thenCompose(cursors -> search(log, partition, cursors.get(partition), 0, READS_MAX));
   }
 
   /** Other records share the topic, so an offset without a mark need not be a letter. */

@@ -5,20 +5,24 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
+import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
+import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveOutcome;
 import dev.almadia.v1.RedriveRequest;
 import dev.almadia.v1.RedriveResponse;
 import io.grpc.Contexts;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -33,49 +37,65 @@ import org.jspecify.annotations.Nullable;
  * <p>It searches the pending letters for those of its jobs, and gives them to a {@link
  * LetterRedrive}, which marks them. Otherwise a later redrive of all letters would run these jobs
  * again. Jobs without a pending letter are simply reopened.
+ *
+ * <p>A letter may be committed at any time. So the turn first asks which jobs still wait for their
+ * letters, and leaves those for later. Only then does it search to the ends of the log, which by
+ * now include the letters of all other jobs.
  */
 final class OffsetRedrive {
+  /** What a note holds if the ranges are ten offsets apart. */
+  private static final int RANGES_TRACKED = 350;
+
+  /** A pending letter. No other one lies between {@code since} and it. */
+  private record Found(DeadLetterId id, long since) {}
+
   private final LetterHandler.Parts parts;
-  private final LetterStore.Log log;
+  private final JobHandler jobs;
   private final RedriveRequest request;
   private final CallContext call;
   private final Set<Long> wanted;
+  private LetterStore.Log log;
 
   /** The pending letters that the search has found, by the offset of their job. */
-  private final Map<Long, List<DeadLetterId>> letters = new TreeMap<>();
+  private final Map<Long, List<Found>> letters = new TreeMap<>();
+
+  /** By partition: where the search goes on. */
+  private final Map<Integer, Long> searched = new HashMap<>();
+
+  /** By partition: the offset after the last pending letter that the search has seen. */
+  private final Map<Integer, Long> afterPending = new HashMap<>();
 
   private final Map<Long, RedriveOutcome> outcomes = new HashMap<>();
   private @Nullable BrokerError failure;
 
   OffsetRedrive(
-      LetterHandler.Parts parts, LetterStore.Log log, RedriveRequest request, CallContext call) {
+      LetterHandler.Parts parts,
+      JobHandler jobs,
+      LetterStore.Log log,
+      RedriveRequest request,
+      CallContext call) {
     this.parts = parts;
+    this.jobs = jobs;
     this.log = log;
     this.request = request;
     this.call = call;
     this.wanted = new TreeSet<>(request.getOffsetsList());
   }
 
-  /** Finds the letters. It changes nothing, so it needs no turn. */
+  /** Finds the letters. It changes nothing, so most of it is done before the turn. */
   CompletableFuture<Ok> search() {
-    // Letters go to this partition, unless the dead-letter topic has grown since.
-    int likely = request.getPartition() % log.partitions();
-    List<Integer> partitions =
-        IntStream.range(0, log.partitions())
-            .mapToObj(i -> (likely + i) % log.partitions())
-            .toList();
-    return parts
-        .store()
-        .cursors(log)
-        .thenCompose(cursors ->
-            Async.inTurn(parts.broker(), partitions, one -> search(one, cursors.get(one), 0)));
+    return parts.store().cursors(log).thenCompose(this::search);
   }
 
-  private CompletableFuture<Ok> search(int partition, RedriveCursor cursor, long from) {
-    long offset = cursor.nextOpen(from);
-    if (offset >= log.end(partition)
-        || letters.size() == wanted.size()
-        || call.context().isCancelled()) {
+  private CompletableFuture<Ok> search(List<RedriveCursor> cursors) {
+    List<Integer> partitions = IntStream.range(0, log.partitions()).boxed().toList();
+    return Async.inTurn(parts.broker(), partitions, one -> search(one, cursors.get(one)));
+  }
+
+  /** A job can have several pending letters, so the search never ends early. */
+  private CompletableFuture<Ok> search(int partition, RedriveCursor cursor) {
+    long offset = cursor.nextOpen(searched.getOrDefault(partition, 0L));
+    if (offset >= log.end(partition) || call.context().isCancelled()) {
       return CompletableFuture.completedFuture(Ok.OK);
     }
     return parts
@@ -84,14 +104,22 @@ final class OffsetRedrive {
         .thenComposeAsync(
             stretch -> {
               stretch.letters().stream()
-                  .filter(letter -> isWanted(letter) && !cursor.isDone(letter.getId().getOffset()))
-                  .forEach(letter ->
-                      letters
-                          .computeIfAbsent(letter.getOffset(), _ -> new ArrayList<>())
-                          .add(letter.getId()));
-              return search(partition, cursor, stretch.to());
+                  .filter(letter -> !cursor.isDone(letter.getId().getOffset()))
+                  .forEach(this::notePending);
+              searched.put(partition, stretch.to());
+              return search(partition, cursor);
             },
             Async.timer(parts.broker()));
+  }
+
+  private void notePending(DeadLetter letter) {
+    DeadLetterId id = letter.getId();
+    if (isWanted(letter)) {
+      letters
+          .computeIfAbsent(letter.getOffset(), _ -> new ArrayList<>())
+          .add(new Found(id, afterPending.getOrDefault(id.getPartition(), 0L)));
+    }
+    afterPending.put(id.getPartition(), id.getOffset() + 1);
   }
 
   private boolean isWanted(DeadLetter letter) {
@@ -103,63 +131,128 @@ final class OffsetRedrive {
 
   /** Reopens the jobs, in the group's turn. */
   CompletableFuture<RedriveResponse> run() {
+    return jobs.awaitingLetters(request, call)
+        .thenCompose(dead -> {
+          dead.forEach(offset -> outcomes.put(offset, RedriveOutcome.REDRIVE_OUTCOME_LATER));
+          letters.keySet().removeAll(dead);
+          wanted.removeAll(dead);
+          return parts.store().refresh(log);
+        })
+        .thenCompose(latest -> {
+          log = latest;
+          return parts.store().cursors(log);
+        })
+        .thenCompose(cursors -> search(cursors).thenCompose(found -> redrive(cursors)));
+  }
+
+  private CompletableFuture<RedriveResponse> redrive(List<RedriveCursor> cursors) {
     if (call.context().isCancelled()) {
       // The search may be incomplete.
       return CompletableFuture.failedFuture(
           Contexts.statusFromCancelled(call.context()).asRuntimeException());
     }
-    List<Long> others = wanted.stream().filter(offset -> !letters.containsKey(offset)).toList();
-    return redriveLetters()
-        .thenCompose(done ->
-            others.isEmpty() || failure != null
-                ? CompletableFuture.completedFuture(RedriveResponse.getDefaultInstance())
-                : reopen(request.toBuilder().clearOffsets().addAllOffsets(others).build(), call))
+    // Another redrive may have taken a letter since the search, and its job with it.
+    letters.forEach((offset, found) -> {
+      if (found.removeIf(one -> cursors.get(one.id.getPartition()).isDone(one.id.getOffset()))
+          && found.isEmpty()) {
+        outcomes.put(offset, RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED);
+      }
+    });
+    List<Found> pending = letters.values().stream().flatMap(List::stream).toList();
+    if (parts.store().packsMarks() && !haveRoom(pending, cursors)) {
+      return Async.refused(tooScattered());
+    }
+    return redriveLetters(pending, cursors)
+        .thenCompose(done -> reopenOthers())
         .exceptionally(thrown -> {
           throw failed(Async.errorOf(thrown));
         })
         .thenApply(done -> answer());
   }
 
-  private CompletableFuture<Ok> redriveLetters() {
-    if (letters.isEmpty()) {
+  /** Tries the marks on copies, so that a call which is too large changes nothing. */
+  private static boolean haveRoom(List<Found> pending, List<RedriveCursor> cursors) {
+    List<RedriveCursor> trials = cursors.stream().map(RedriveCursor::copy).toList();
+    for (Found one :
+        pending.stream().sorted(Comparator.comparingLong(each -> each.id.getOffset())).toList()) {
+      RedriveCursor trial = trials.get(one.id.getPartition());
+      trial.markDone(one.since, one.id.getOffset());
+      if (trial.room(List.of(one.id.getOffset())) == 0) {
+        return false;
+      }
+      trial.markDone(one.id.getOffset());
+    }
+    return true;
+  }
+
+  private CompletableFuture<Ok> redriveLetters(List<Found> pending, List<RedriveCursor> cursors) {
+    if (pending.isEmpty()) {
       return CompletableFuture.completedFuture(Ok.OK);
     }
     RedriveDeadLettersRequest.Builder selection =
         RedriveDeadLettersRequest.newBuilder().setGroup(log.group());
-    letters.values().forEach(selection::addAllIds);
+    pending.forEach(one -> selection.addIds(one.id));
     var noting = new LetterHandler.Parts(parts.broker(), parts.store(), this::reopen);
     // The caller learns nothing about the letters, so it needs no right to read them.
     CallContext own = CallContext.detached(QueueRights.brokerFor(call.caller()), call.context());
-    return parts
-        .store()
-        .cursors(log)
-        .thenCompose(cursors -> {
-          // Another redrive may have taken a letter since the search, and its job with it.
-          letters.forEach((offset, ids) -> {
-            if (ids.stream()
-                .allMatch(id -> cursors.get(id.getPartition()).isDone(id.getOffset()))) {
-              outcomes.put(offset, RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED);
-            }
-          });
-          return new LetterRedrive(noting, log, cursors, selection.build(), own).run();
-        })
+    return new LetterRedrive(noting, log, cursors, selection.build(), own)
+        .run()
         .thenApply(done -> Ok.OK);
   }
 
-  /** Calls the lane, and notes what it says. */
+  /** Until the upgrade is finished, the notes hold few marks, and a letter may stay pending. */
+  private CompletableFuture<RedriveResponse> reopenOthers() {
+    boolean needsMarks = parts.store().packsMarks();
+    List<Long> others =
+        wanted.stream()
+            .filter(offset -> !outcomes.containsKey(offset))
+            .filter(offset -> !needsMarks || !letters.containsKey(offset))
+            .toList();
+    return others.isEmpty() || failure != null
+        ? CompletableFuture.completedFuture(RedriveResponse.getDefaultInstance())
+        : reopen(request.toBuilder().clearOffsets().addAllOffsets(others).build(), call);
+  }
+
+  /** Calls the lane once for each job, because a worker may finish it before its second letter. */
   private CompletableFuture<RedriveResponse> reopen(RedriveRequest some, CallContext context) {
-    return parts
-        .reopener()
-        .reopen(some, context)
+    List<Long> fresh =
+        some.getOffsetsList().stream().distinct().filter(o -> !outcomes.containsKey(o)).toList();
+    CompletableFuture<RedriveResponse> called =
+        fresh.isEmpty()
+            ? CompletableFuture.completedFuture(RedriveResponse.getDefaultInstance())
+            : parts
+                .reopener()
+                .reopen(some.toBuilder().clearOffsets().addAllOffsets(fresh).build(), context);
+    return called
         .whenComplete((response, thrown) -> {
           if (thrown != null) {
             failure = Async.errorOf(thrown);
-            return;
           }
-          for (int i = 0; i < some.getOffsetsCount(); i++) {
-            outcomes.putIfAbsent(some.getOffsets(i), response.getOutcomes(i));
+        })
+        .thenApply(response -> {
+          for (int i = 0; i < fresh.size(); i++) {
+            outcomes.put(fresh.get(i), response.getOutcomes(i));
           }
+          return RedriveResponse.newBuilder()
+              .addAllOutcomes(some.getOffsetsList().stream().map(outcomes::get).toList())
+              .build();
         });
+  }
+
+  private BrokerError tooScattered() {
+    return BrokerError.of(
+        ErrorReason.ERROR_REASON_GROUP_LIMIT,
+        "Too many scattered dead letters of '"
+            + SafeText.of(log.topic().name())
+            + "' would be done. A partition tracks about "
+            + RANGES_TRACKED
+            + " separate ranges, and fewer if they are far apart; redrive the oldest letters first",
+        "group",
+        SafeText.of(log.group()),
+        "resource",
+        "ranges of redriven dead letters",
+        "limit",
+        RANGES_TRACKED);
   }
 
   /** The lane's failure comes first, because it may say that the lane's answer was lost. */
@@ -176,9 +269,12 @@ final class OffsetRedrive {
     if (failure != null) {
       throw failed(failure);
     }
+    if (!outcomes.keySet().containsAll(wanted)) {
+      throw failed(tooScattered());
+    }
     RedriveResponse.Builder answer = RedriveResponse.newBuilder();
     for (long offset : request.getOffsetsList()) {
-      answer.addOutcomes(outcomes.getOrDefault(offset, RedriveOutcome.REDRIVE_OUTCOME_LATER));
+      answer.addOutcomes(Objects.requireNonNull(outcomes.get(offset)));
       outcomes.replace(
           offset,
           RedriveOutcome.REDRIVE_OUTCOME_REOPENED,

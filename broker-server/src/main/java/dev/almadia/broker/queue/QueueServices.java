@@ -78,9 +78,9 @@ public final class QueueServices implements KafkaQueueCalls {
     LetterStore store = new LetterStore(reads, positions, groups);
     holds = new NeededRecords(broker, parts.partitions(), store);
     KeptJobs kept = new KeptJobs(broker, jobs, (request, call) -> reopen(request, true, call));
-    letters =
-        new LetterHandler(
-            leaders, lookup, store, (request, call) -> reopen(request, false, call), kept);
+    var redrives =
+        new LetterHandler.Parts(broker, store, (request, call) -> reopen(request, false, call));
+    letters = new LetterHandler(leaders, lookup, redrives, jobs, kept);
     reports = new QueueReports(broker, calls, lookup, new LetterCounts(broker, store));
     lanes.start();
   }

@@ -150,8 +150,20 @@ class LettersTest {
 
   /** Writes letters as the broker does, whose originals are gone. */
   private static void forge(QueueCalls queue, int count) {
+    forge(queue, 7, count);
+  }
+
+  private static void forge(QueueCalls queue, int partition, int count) {
     Record.Builder letter = Record.newBuilder();
-    Map.of("topic", queue.topic(), "partition", "7", "offset", "0", "group", queue.group())
+    Map.of(
+            "topic",
+            queue.topic(),
+            "partition",
+            String.valueOf(partition),
+            "offset",
+            "0",
+            "group",
+            queue.group())
         .forEach((key, value) ->
             letter
                 .addHeadersBuilder()
@@ -326,6 +338,64 @@ class LettersTest {
     assertThat(QueueCalls.values(queue.poll().getRecordsList())).containsExactly("a");
   }
 
+  private static RedriveRequest byOffset(QueueCalls queue, LongStream offsets) {
+    return RedriveRequest.newBuilder()
+        .setGroup(queue.group())
+        .setTopic(queue.topic())
+        .addAllOffsets(offsets.boxed().toList())
+        .build();
+  }
+
+  @Test
+  void aRedriveThatRacesWithTheCommitOfItsLetterMarksIt() {
+    QueueCalls queue = queue("racing", 1);
+    queue.produce(0, Collections.nCopies(40, "job").toArray(String[]::new));
+
+    for (var job : queue.take(40)) {
+      queue.settle(job, SETTLE_ACTION_REJECT);
+      RedriveRequest request = byOffset(queue, LongStream.of(job.getOffset()));
+      while (queue.stub().redrive(request).getOutcomes(0) == RedriveOutcome.REDRIVE_OUTCOME_LATER) {
+        Thread.onSpinWait();
+      }
+    }
+
+    queue.settle(queue.take(40), SETTLE_ACTION_ACCEPT, ByteString.EMPTY);
+    assertThat(offsets(queue)).isEmpty();
+  }
+
+  @Test
+  void aRedriveByOffsetMarksAllLettersOfItsJob() {
+    QueueCalls queue = queue("twice", 1);
+    queue.produce(0, "a");
+    kill(queue, 1);
+    forge(queue, 6_000);
+    forge(queue, 6_000);
+    forge(queue, 0, 1);
+
+    assertThat(queue.stub().redrive(byOffset(queue, LongStream.of(0))).getOutcomesList())
+        .containsExactly(RedriveOutcome.REDRIVE_OUTCOME_REOPENED);
+
+    assertThat(offsets(queue)).hasSize(12_000).doesNotContain(0L, 12_001L);
+  }
+
+  @Test
+  void hundredsOfScatteredJobsAreRedrivenByOffsetAndTooManyAreRefusedWhole() {
+    QueueCalls queue = queue("tenth", 1);
+    queue.produce(0, Collections.nCopies(6_000, "job").toArray(String[]::new));
+    for (int i = 0; i < 12; i++) {
+      kill(queue, 500);
+    }
+    RedriveRequest tooMany = byOffset(queue, LongStream.range(0, 1_000).map(i -> 5 + 6 * i));
+    RedriveRequest tenths = byOffset(queue, LongStream.range(0, 300).map(i -> 3_000 + 10 * i));
+
+    assertThatThrownBy(() -> queue.stub().redrive(tooMany))
+        .hasMessageContaining("oldest letters first");
+    assertThat(queue.stub().redrive(tenths).getOutcomesList())
+        .containsOnly(RedriveOutcome.REDRIVE_OUTCOME_REOPENED);
+
+    assertThat(offsets(queue)).hasSize(5_700);
+  }
+
   @Test
   void theKeptJobsOfAShareGroupAreItsLettersUntilItHasATopicForThem() {
     QueueCalls queue = queue("kept", 2);
@@ -357,12 +427,12 @@ class LettersTest {
     QueueCalls queue = queue("far", 1);
     forge(queue, 6_000);
     forge(queue, 6_000);
-    long[] scattered = LongStream.range(0, 200).map(i -> 2_000 + 10 * i).toArray();
+    long[] scattered = LongStream.range(0, 500).map(i -> 2_000 + 10 * i).toArray();
 
     RedriveDeadLettersResponse answer = redrive(queue, some(queue, scattered).setSkipGone(true));
 
-    assertThat(answer.getSkipped()).isBetween(80, 199);
-    assertThat(answer.getLeft()).isEqualTo(200 - answer.getSkipped());
+    assertThat(answer.getSkipped()).isBetween(350, 499);
+    assertThat(answer.getLeft()).isEqualTo(500 - answer.getSkipped());
     assertThat(answer.getAdvice()).contains("oldest ones first");
     assertThat(offsets(queue)).hasSize(12_000 - answer.getSkipped());
     assertThat(
@@ -374,7 +444,8 @@ class LettersTest {
   @Test
   void aTopicThatIsCreatedFromADescribedOneKeepsTheBuiltInRetention() {
     var topics = queue("model", 1).topics();
-    Topic model = topics.getTopic(GetTopicRequest.newBuilder().setTopic("model").build()).getTopic();
+    Topic model =
+        topics.getTopic(GetTopicRequest.newBuilder().setTopic("model").build()).getTopic();
     var copy = Topic.newBuilder().setTopic("model-copy").setPartitions(1);
     copy.setConfig(model.getConfig()).setSources(model.getSources());
 

@@ -294,7 +294,8 @@ class CompactionCommandsTest {
 
     CLUSTER.run("apply -f -", file.replace("unchosen", "unchosen-copy")).succeeds();
 
-    assertThat(out("topics describe unchosen-copy")).containsPattern("retention.time +7d +built-in");
+    assertThat(out("topics describe unchosen-copy"))
+        .containsPattern("retention.time +7d +built-in");
     assertThat(out("topics export weekly")).contains("retention.time: 7d");
   }
 

@@ -17,13 +17,15 @@ import java.util.TreeMap;
  * The dead letters that are done in one partition of a dead-letter topic. One thread.
  *
  * <p>A consumer group stores it. All letters below the committed offset are done, and the note
- * lists the later ones that are. The note has one of two forms:
+ * lists the later ones that are. The note has one of three forms:
  *
  * <ul>
  *   <li>{@code done from 40: 1a} is a hexadecimal number whose bit i stands for offset 40 + i.
  *       Version 0.3.0 knows only this form, so it is written whenever it fits.
  *   <li>{@code done after 40: 1+1,1+2} says the same as runs in base 36: so many offsets are not
  *       done, and then so many are.
+ *   <li>{@code done past 40: ...} has those runs as {@link PackedRuns}. Version 0.6.0 cannot read
+ *       it, so it needs {@link #allowPacking}, and is written only if no other form fits.
  * </ul>
  *
  * <p>A note is short. A redrive therefore asks for {@link #room} before it reopens records, since a
@@ -57,6 +59,8 @@ public final class RedriveCursor {
    */
   private final TreeMap<Long, Long> runs = new TreeMap<>();
 
+  private boolean mayPack;
+
   /** A note for another offset is from before a seek of the consumer group, and is ignored. */
   public RedriveCursor(long committedOffset, String note) {
     offset = committedOffset;
@@ -75,7 +79,21 @@ public final class RedriveCursor {
         end = start + Long.parseLong(run.substring(plus + 1), RADIX);
         markDone(start, end);
       }
+    } else if (note.matches(packedPrefix() + PackedRuns.PATTERN)) {
+      mayPack = true;
+      long[] lengths = PackedRuns.parse(note.substring(packedPrefix().length()));
+      long end = committedOffset;
+      for (int i = 0; i < lengths.length; i += 2) {
+        long start = end + lengths[i];
+        end = start + lengths[i + 1];
+        markDone(start, end);
+      }
     }
+  }
+
+  /** Lets the note hold more marks, in the form that only brokers of feature level 6 read. */
+  public void allowPacking() {
+    mayPack = true;
   }
 
   /**
@@ -125,6 +143,7 @@ public final class RedriveCursor {
   public RedriveCursor copy() {
     RedriveCursor copy = new RedriveCursor(offset, "");
     copy.runs.putAll(runs);
+    copy.mayPack = mayPack;
     return copy;
   }
 
@@ -195,17 +214,24 @@ public final class RedriveCursor {
     int chars = runsText().length();
     int asRuns = (charsMax - chars) / runChars;
     long asBits = fitsAsBits() ? ascending.stream().filter(o -> o - offset < BITS_MAX).count() : 0;
-    if (asRuns > 0 || asBits > 0) {
-      return (int) Math.min(ascending.size(), Math.max(asRuns, asBits));
+    PackedRuns packed = packed();
+    int asPacked = mayPack ? packed.freeBits(charsMax) / packed.markBits(span) : 0;
+    long most = Math.max(asBits, Math.max(asRuns, asPacked));
+    if (most > 0) {
+      return (int) Math.min(ascending.size(), most);
     }
     RedriveCursor trial = copy();
     trial.markDone(ascending.get(0));
-    return trial.fits() && trial.runsText().length() <= Math.max(chars, charsMax) ? 1 : 0;
+    boolean keepsReserve =
+        trial.runsText().length() <= Math.max(chars, charsMax)
+            || (mayPack
+                && trial.packed().freeBits(charsMax) >= Math.min(0, packed.freeBits(charsMax)));
+    return trial.fits() && keepsReserve ? 1 : 0;
   }
 
   /** Whether a commit can store the note. */
   public boolean fits() {
-    return fitsAsBits() || runsText().length() <= CHARS_MAX;
+    return fitsAsBits() || (mayPack && packed().freeBits(CHARS_MAX) >= 0) || fitsAsRuns();
   }
 
   /** The note to commit with {@link #offset}. */
@@ -214,7 +240,9 @@ public final class RedriveCursor {
       return "";
     }
     if (!fitsAsBits()) {
-      return runsPrefix() + runsText();
+      return !mayPack || fitsAsRuns()
+          ? runsPrefix() + runsText()
+          : packedPrefix() + packed().text();
     }
     BigInteger bits = BigInteger.ZERO;
     for (Map.Entry<Long, Long> run : runs.entrySet()) {
@@ -229,6 +257,22 @@ public final class RedriveCursor {
 
   private boolean fitsAsBits() {
     return end() - offset <= BITS_MAX;
+  }
+
+  private boolean fitsAsRuns() {
+    return runsText().length() <= CHARS_MAX;
+  }
+
+  private PackedRuns packed() {
+    long[] lengths = new long[2 * runs.size()];
+    int count = 0;
+    long end = offset;
+    for (Map.Entry<Long, Long> run : runs.entrySet()) {
+      lengths[count++] = run.getKey() - end;
+      lengths[count++] = run.getValue() - run.getKey();
+      end = run.getValue();
+    }
+    return new PackedRuns(lengths);
   }
 
   private long end() {
@@ -250,6 +294,10 @@ public final class RedriveCursor {
 
   private String bitsPrefix() {
     return "done from " + offset + ": ";
+  }
+
+  private String packedPrefix() {
+    return "done past " + offset + ": ";
   }
 
   private String runsPrefix() {

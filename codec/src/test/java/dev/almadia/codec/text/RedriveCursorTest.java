@@ -39,13 +39,48 @@ class RedriveCursorTest {
     writeAndReadMarks(2);
   }
 
+  @Test
+  void aPackedNoteHoldsHundredsOfSeparateMarks() {
+    assertThat(marksThatFit(10)).isGreaterThanOrEqualTo(350);
+    assertThat(marksThatFit(1_000)).isGreaterThanOrEqualTo(175);
+  }
+
+  private static int marksThatFit(long distance) {
+    RedriveCursor cursor = new RedriveCursor(0, "");
+    cursor.allowPacking();
+    int count = 0;
+    while (cursor.room(List.of(3_000 + count * distance)) > 0) {
+      cursor.markDone(3_000 + count++ * distance);
+    }
+    RedriveCursor read = new RedriveCursor(0, cursor.note());
+    assertThat(cursor.note()).startsWith("done past 0: ").isEqualTo(read.note());
+    assertThat(read.isDone(3_000 + (count - 1) * distance)).isTrue();
+    assertThat(read.isDone(3_001)).isFalse();
+    return count;
+  }
+
+  @Test
+  void aDamagedPackedNoteMarksNothing() {
+    for (String text : List.of("Ag", "AB", "f////", "AAAAAAAAAAAB////////////")) {
+      assertThat(new RedriveCursor(5, "done past 5: " + text).note()).isEmpty();
+    }
+  }
+
   private void writeAndReadMarks(int seeds) {
+    writeAndReadMarks(seeds, false);
+    writeAndReadMarks(seeds, true);
+  }
+
+  private void writeAndReadMarks(int seeds, boolean packs) {
     for (int seed = 0; seed < seeds; seed++) {
       Random random = new Random(seed);
       int span = List.of(1_500, 4_000, 200_000).get(seed % 3);
       RedriveCursor cursor = new RedriveCursor(0, "");
       BitSet done = new BitSet();
       for (int round = 0; round < 40; round++) {
+        if (packs) {
+          cursor.allowPacking();
+        }
         long from = random.nextBoolean() ? cursor.offset() : random.nextInt(span);
         List<Long> wanted =
             LongStream.range(0, 200)

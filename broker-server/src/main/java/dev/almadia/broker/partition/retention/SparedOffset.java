@@ -19,11 +19,17 @@ final class SparedOffset {
   /** The least time between two requests. It is longer, so that a held partition can rest. */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  private record Confirmation(long firstPending, long untilNanos) {}
+  /** While the same letter holds the partition, the pause grows up to this. */
+  private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+  /** The pause is this part of the time for which the answer has been the same. */
+  private static final int PAUSE_DIVISOR = 4;
+
+  private record Confirmation(long firstPending, long sameSinceNanos, long untilNanos) {}
 
   private final QueueHolds queues;
   private final LongSupplier nanoTime;
-  private long nextRequestNanos;
+  private long lastRequestNanos;
 
   // Both are written by the thread that completes a request.
   private volatile @Nullable Confirmation confirmation;
@@ -32,7 +38,7 @@ final class SparedOffset {
   SparedOffset(QueueHolds queues, LongSupplier nanoTime) {
     this.queues = queues;
     this.nanoTime = nanoTime;
-    this.nextRequestNanos = nanoTime.getAsLong();
+    this.lastRequestNanos = nanoTime.getAsLong() - PAUSE_NANOS;
   }
 
   long get(PartitionOfTopic partition) {
@@ -42,19 +48,35 @@ final class SparedOffset {
 
   /** Asks for a confirmation, unless it has just done that. A failure leaves all records spared. */
   void confirm(PartitionOfTopic partition) {
-    if (isAsking || nextRequestNanos - nanoTime.getAsLong() > 0) {
+    if (isAsking || nanoTime.getAsLong() - lastRequestNanos < pauseNanos()) {
       return;
     }
     isAsking = true;
-    nextRequestNanos = nanoTime.getAsLong() + PAUSE_NANOS;
+    lastRequestNanos = nanoTime.getAsLong();
     Async.whenDone(
         Async.decided(queues.confirmFirstPending(partition)),
         (offset, thrown) -> {
           if (thrown == null && !offset.isRefused()) {
-            confirmation = new Confirmation(offset.value(), nanoTime.getAsLong() + VALID_NANOS);
+            accept(offset.value());
           }
           isAsking = false;
         });
+  }
+
+  private void accept(long firstPending) {
+    long now = nanoTime.getAsLong();
+    Confirmation last = confirmation;
+    long since = last != null && last.firstPending == firstPending ? last.sameSinceNanos : now;
+    confirmation = new Confirmation(firstPending, since, now + VALID_NANOS);
+  }
+
+  /** Each trim needs a confirmation, so a partition without letters never waits longer. */
+  private long pauseNanos() {
+    Confirmation last = confirmation;
+    return last == null || last.firstPending == QueueHolds.NOTHING
+        ? PAUSE_NANOS
+        : Math.clamp(
+            (last.untilNanos - last.sameSinceNanos) / PAUSE_DIVISOR, PAUSE_NANOS, PAUSE_NANOS_MAX);
   }
 
   /** Whether a confirmation is on its way or valid, so that the next turns may trim. */

@@ -74,6 +74,26 @@ class SparedOffsetTest implements QueueHolds {
   }
 
   @Test
+  void requestsBecomeRareOnlyWhileTheSameLetterHoldsThePartition() {
+    requestsIn(3_600, 40);
+    assertThat(requestsIn(3_600, 40)).isEqualTo(12);
+
+    assertThat(requestsIn(600, 41)).isGreaterThan(10);
+
+    requestsIn(3_600, NOTHING);
+    assertThat(requestsIn(3_600, NOTHING)).isEqualTo(240);
+  }
+
+  private int requestsIn(int seconds, long answer) {
+    int before = requests.size();
+    for (int i = 0; i < seconds; i++, nowSeconds++) {
+      spared.confirm(PARTITION);
+      requests.getLast().complete(answer);
+    }
+    return requests.size() - before;
+  }
+
+  @Test
   void aFailedRequestSparesAllAndIsRepeatedAfterAPause() {
     spared.confirm(PARTITION);
     requests.getLast().completeExceptionally(new BrokerException(Errors.noLeader("jobs", 0)));

@@ -149,6 +149,8 @@ public enum Feature {
   KAFKA_TOPIC_STARTS("kafka-topic-starts", 6),
   /** A share group without a dead-letter topic keeps the jobs that have used their attempts. */
   KEPT_JOBS("kept-jobs", 6),
+  /** The marks of redriven dead letters may be stored packed. */
+  PACKED_MARKS("packed-marks", 6),
   /** A group's offset records from where the group needs tombstones. */
   MISSED_DELETES("missed-deletes", 6),
   /** A look-up of a key asks all partitions. Earlier versions do not report tombstones. */
