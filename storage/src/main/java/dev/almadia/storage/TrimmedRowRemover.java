@@ -189,9 +189,6 @@ final class TrimmedRowRemover implements AutoCloseable {
 
   @Override
   public void close() {
-    if (isClosed) {
-      return; // A call on closed options would crash the JVM.
-    }
     isClosed = true;
     compaction.setCanceled(true);
     work.close();
