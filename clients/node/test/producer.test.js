@@ -52,12 +52,12 @@ test('records that miss their schema fail alone', async (context) => {
   );
 });
 
-for (const [scheme, good] of Object.entries({ routed: { recordId: 'id' }, named: { partition: 1 } }))
+for (const [scheme, good] of Object.entries({ routed: (n) => ({ recordId: `id-${n}` }), named: () => ({ partition: 1 }) }))
   test(`records without a key fail alone among ${scheme} ones, also with many batches in flight`, async (context) => {
     const [client, topic] = [clientFor(context, broker.server), `keyless-${scheme}`];
     await client.createTopic(topic, { partitions: 2, compacted: true });
     const isBad = (number) => number % 40 === 7;
-    const sent = range(120).map((n) => client.send(topic, String(n).padEnd(10_000), isBad(n) ? good : { ...good, key: 'k' }));
+    const sent = range(120).map((n) => client.send(topic, String(n).padEnd(10_000), isBad(n) ? good(n) : { ...good(n), key: 'k' }));
     const results = await Promise.all(sent.map(reasonOf));
     assert.deepEqual(
       results,

@@ -28,11 +28,11 @@ def outcome(delivery):
         return error.reason, error.outcome
 
 
-@pytest.mark.parametrize("address", [{"partition": 0}, {"record_id": "routed"}])
+@pytest.mark.parametrize("address", [lambda n: {"partition": 0}, lambda n: {"record_id": f"routed-{n}"}], ids=["named", "routed"])
 def test_records_without_a_key_fail_alone_and_the_others_keep_their_order(client, address):
     client.create_topic("t", compacted=True)
     with client.producer() as producer:
-        sent = [producer.send("t", str(n).ljust(5000), key=str(n) if n % 40 else None, **address) for n in range(200)]
+        sent = [producer.send("t", str(n).ljust(5000), key=str(n) if n % 40 else None, **address(n)) for n in range(200)]
         results = list(map(outcome, sent))
     assert results[::40] == [("KEY_REQUIRED", "NOT_APPLIED")] * 5
     assert [result for n, result in enumerate(results) if n % 40] == [(0, offset) for offset in range(195)]
