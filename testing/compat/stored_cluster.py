@@ -83,7 +83,8 @@ class StoredCluster(KafkaCluster):
             self.flags += ("--set", f"object-store=file:{self.bucket}")
         if kind.has_mirror:
             self.source = StoredCluster(directory / "source", Kind(1, 9, False))
-            self.source.flags += ("--set", f"object-store=file:{self.bucket}")
+            # The open source also restores the secured cluster.
+            self.source.flags += ("--insecure", "--set", f"object-store=file:{self.bucket}")
             # The mirror names this file instead of an address, because the ports are new in each run.
             (self.source.directory / "old.properties").write_text(f"bootstrap.servers={self.source.bootstrap()}\n")
             self.flags += ("--set", f"mirror-sources={self.source.directory}")
