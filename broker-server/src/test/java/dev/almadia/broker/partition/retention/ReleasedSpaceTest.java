@@ -138,16 +138,20 @@ class ReleasedSpaceTest {
     startAndWrite(-seed);
     assumeTrue(folder.toFile().getUsableSpace() < RESERVE_BYTES_MAX, "no reserve fills this disk");
     logs.forEach(this::awaitEqualReplicas);
-    cluster.stop(FULL_BROKER);
-    cluster
-        .with(FULL_BROKER, "disk-reserve-bytes", String.valueOf(RESERVE_BYTES_MAX))
-        .start(FULL_BROKER);
-    cluster.awaitSettled();
+    restartWithReserve(RESERVE_BYTES_MAX);
 
     release(50, 60);
 
     awaitFiles(FULL_BROKER, 1.25, JOURNAL_FILE_BYTES, 4 * JOURNAL_FILE_BYTES);
+    // A segment that was rolled meanwhile reaches the broker only once it has room.
+    restartWithReserve(256 * MIB);
     assertRetainedRecordsAreWhole();
+  }
+
+  private void restartWithReserve(long bytes) throws Exception {
+    cluster.stop(FULL_BROKER);
+    cluster.with(FULL_BROKER, "disk-reserve-bytes", String.valueOf(bytes)).start(FULL_BROKER);
+    cluster.awaitSettled();
   }
 
   @Test
