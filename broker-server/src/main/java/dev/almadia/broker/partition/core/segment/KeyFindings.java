@@ -6,7 +6,12 @@ import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.internal.v1.FindKeyResponse;
 import dev.almadia.v1.GetLatestResponse;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.function.BinaryOperator;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Combines what several partitions hold of one key. Offsets of different partitions cannot be
@@ -34,20 +39,43 @@ public record KeyFindings(int hashedPartition) {
   }
 
   /**
-   * The newer of two findings, with the lost records of both. Within one millisecond the hashed
-   * partition wins, and then the one that was added later, because keys move there.
+   * The newer of two findings, with the lost records of both. Timestamps order only copies among
+   * themselves. The newest copy and the newest other record compare by their append times, so a
+   * backdated write still replaces what was written before it.
    */
   public FindKeyResponse merge(FindKeyResponse one, FindKeyResponse other) {
-    Comparator<FindKeyResponse> byAge =
-        Comparator.comparing(FindKeyResponse::hasWrittenMs)
-            .thenComparingLong(FindKeyResponse::getWrittenMs)
-            .thenComparing(found -> found.getLatest().getPartition() == hashedPartition)
-            .thenComparingInt(found -> found.getLatest().getPartition());
-    FindKeyResponse.Builder newer = BinaryOperator.maxBy(byAge).apply(one, other).toBuilder();
+    Map<Boolean, FindKeyResponse> newestByKind =
+        Stream.of(one, one.getRival(), other, other.getRival())
+            .filter(FindKeyResponse::hasWrittenMs)
+            .map(found -> found.toBuilder().clearRival().build())
+            .collect(
+                Collectors.toMap(
+                    found -> found.getWrittenMs() < found.getLatest().getAppendTimeMs(),
+                    found -> found,
+                    BinaryOperator.maxBy(by(FindKeyResponse::getWrittenMs))));
+    List<FindKeyResponse> newestFirst =
+        newestByKind.values().stream()
+            .sorted(by(found -> found.getLatest().getAppendTimeMs()).reversed())
+            .toList();
+    FindKeyResponse.Builder newer =
+        (newestFirst.isEmpty() ? NOTHING : newestFirst.getFirst()).toBuilder();
+    if (newestFirst.size() > 1) {
+      newer.setRival(newestFirst.getLast());
+    }
     newer
         .getLatestBuilder()
         .setLostRecords(one.getLatest().getLostRecords() + other.getLatest().getLostRecords());
     return newer.build();
+  }
+
+  /**
+   * Within one millisecond the hashed partition wins, and then the one that was added later,
+   * because keys move there.
+   */
+  private Comparator<FindKeyResponse> by(ToLongFunction<FindKeyResponse> time) {
+    return Comparator.comparingLong(time)
+        .thenComparing(found -> found.getLatest().getPartition() == hashedPartition)
+        .thenComparingInt(found -> found.getLatest().getPartition());
   }
 
   /** The client's answer. It names the hashed partition if none has the key. */

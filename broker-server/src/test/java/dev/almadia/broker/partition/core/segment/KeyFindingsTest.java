@@ -58,6 +58,23 @@ class KeyFindingsTest {
     assertThat(answerOf(absent(0, 3), found(1, 10), absent(5, 4)).getLostRecords()).isEqualTo(7);
   }
 
+  private static FindKeyResponse appended(int partition, long writtenMs, long appendTimeMs) {
+    FindKeyResponse.Builder found = found(partition, writtenMs).toBuilder();
+    found.getLatestBuilder().setAppendTimeMs(appendTimeMs);
+    return found.build();
+  }
+
+  @Test
+  void timestampsOrderOnlyCopiesAmongThemselves() {
+    FindKeyResponse plain = appended(0, 150, 150);
+    FindKeyResponse newerCopy = appended(1, 5, 100);
+    FindKeyResponse olderCopy = appended(3, 3, 200);
+
+    assertThat(answerOf(newerCopy, olderCopy).getPartition()).isEqualTo(1);
+    assertThat(answerOf(plain, olderCopy).getPartition()).isEqualTo(3);
+    assertThat(answerOf(plain, newerCopy, olderCopy).getPartition()).isZero();
+  }
+
   @Test
   void onlyACopiedRecordGoesByItsTimestampAndNeverBeyondItsCopy() {
     assertThat(KeyFindings.writtenMs(100, 40, 10, false)).isEqualTo(100);

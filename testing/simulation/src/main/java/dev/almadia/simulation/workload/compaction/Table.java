@@ -216,8 +216,6 @@ final class Table {
    */
   void checkNotOverlooked(
       ByteString key, long known, GetLatestResponse response, long topicCreateMs) {
-    // The answer for a tombstone has no timestamp, and its append time is never earlier.
-    long answerMs = writtenMs(response.getRecord(), response.getAppendTimeMs(), topicCreateMs);
     check(
         "a look-up finds the newest record of all partitions",
         () -> {
@@ -230,13 +228,25 @@ final class Table {
                       .anyMatch(state ->
                           !state.record().hasValue()
                               || (isFound
-                                  && writtenMs(state.record(), state.appendTimeMs(), topicCreateMs)
-                                      <= answerMs));
+                                  && isNoNewer(
+                                      state.record(),
+                                      state.appendTimeMs(),
+                                      response,
+                                      topicCreateMs)));
           String answer = isFound ? response.getPartition() + "/" + response.getOffset() : "none";
           return isRight
               ? null
               : "'" + key.toStringUtf8() + "' was at " + known + ", and the answer is " + answer;
         });
+  }
+
+  /** Copies compare by their timestamps. The answer for a tombstone has only its append time. */
+  private static boolean isNoNewer(
+      Record record, long appendTimeMs, GetLatestResponse answer, long topicCreateMs) {
+    long writtenMs = writtenMs(record, appendTimeMs, topicCreateMs);
+    return writtenMs < appendTimeMs
+        ? writtenMs <= writtenMs(answer.getRecord(), answer.getAppendTimeMs(), topicCreateMs)
+        : appendTimeMs <= answer.getAppendTimeMs();
   }
 
   /** A record that is older than its topic counts by its timestamp. */
