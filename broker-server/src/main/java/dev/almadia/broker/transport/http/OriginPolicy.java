@@ -21,8 +21,6 @@ import java.util.regex.Pattern;
  * certificate does.
  */
 final class OriginPolicy {
-  private static final Pattern BROWSER_ENCODING = Pattern.compile("deflate|identity");
-
   private static final Pattern HOST = Pattern.compile("([\\w.-]*|\\[[0-9a-f:.]+])(:\\d*)?");
   private static final int PREFLIGHT_SECONDS = 600;
 
@@ -90,11 +88,13 @@ final class OriginPolicy {
 
   /**
    * Prometheus may use any name that its service discovery finds. A page can add the first of these
-   * headers, but only the browser sets the second, and it always names deflate or identity there.
+   * headers, but only the browser sets the second, and it names deflate there unless it asks for a
+   * range.
    */
   private static boolean isPrometheus(Request request) {
     return !request.token("x-prometheus-scrape-timeout-seconds").isEmpty()
-        && !BROWSER_ENCODING.matcher(request.token("accept-encoding")).find();
+        && !request.token("accept-encoding").contains("deflate")
+        && request.token("range").isEmpty();
   }
 
   private void requireKnown(String host, boolean isTls) {

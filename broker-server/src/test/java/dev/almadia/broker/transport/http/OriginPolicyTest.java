@@ -84,7 +84,13 @@ class OriginPolicyTest {
               port.call("GET /metrics", "", unknown),
               port.call("GET /metrics/", "", unknown, "accept-encoding: gzip"),
               port.call("GET /metrics", "", unknown, SCRAPE, "accept-encoding: gzip, deflate"),
-              port.call("GET /metrics", "", unknown, SCRAPE, "accept-encoding: identity"))) {
+              port.call(
+                  "GET /metrics",
+                  "",
+                  unknown,
+                  SCRAPE,
+                  "accept-encoding: identity",
+                  "range: bytes=0-"))) {
         assertThat(refused.status()).isEqualTo(403);
         assertThat(refused.text()).contains("http-hosts");
       }
@@ -92,7 +98,7 @@ class OriginPolicyTest {
       assertThat(port.call("GET /health/live", "", unknown).status()).isEqualTo(200);
       port.assertMonitored(unknown, SCRAPE, "accept-encoding: gzip");
       port.assertMonitored(unknown, SCRAPE, "accept-encoding: zstd, gzip");
-      port.assertMonitored(unknown, SCRAPE);
+      port.assertMonitored(unknown, SCRAPE, "accept-encoding: identity");
       port.assertMonitored("host: known.example:9402");
       port.assertMonitored("host: 192.0.2.1:9402");
     }
