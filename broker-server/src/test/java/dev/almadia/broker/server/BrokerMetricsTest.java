@@ -86,7 +86,7 @@ class BrokerMetricsTest {
   /** Four batches: a unary one, a staged one, and one on a stream that is sent twice. */
   private static void writeFourRecords(TestCluster cluster, int broker) {
     TransactionCalls calls = new TransactionCalls(cluster.channel(broker));
-    calls.plain("orders", "plain");
+    calls.plain("orders", "plain-" + broker);
     ByteString transaction = calls.begin();
     calls.commit(transaction, calls.stage(transaction, "orders", 0, "staged"));
     NamedStream first = NamedStream.open(cluster, broker, "writer-" + broker);

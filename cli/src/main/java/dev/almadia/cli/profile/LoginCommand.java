@@ -81,7 +81,7 @@ public final class LoginCommand implements Callable<Integer>, Issuer.User {
       // A cluster that only observes serves the caller of a wrong token as one without credentials.
       return me.getMode() == SecurityMode.SECURITY_MODE_OBSERVE
               && !me.getPrincipal().startsWith("jwt:")
-          ? Optional.of("it takes them for no credentials")
+          ? Optional.of("it has ignored them, because it only observes")
           : Optional.empty();
     } catch (AlmadiaException e) {
       if (e.code() != Status.Code.UNAUTHENTICATED) {

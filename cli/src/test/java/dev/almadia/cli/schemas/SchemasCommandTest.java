@@ -140,6 +140,7 @@ class SchemasCommandTest {
   void warnsOfAChangeThatGivesOldRecordsAnotherMeaning() {
     String time = "{'name':'at','type':{'type':'long','logicalType':'timestamp-millis'}}";
     register("warned", order(time));
+    run("schemas alter warned --policy LENIENT");
     assertThat(
             CLUSTER
                 .run("schemas register warned --type avro", order(time.replace("millis", "micros")))

@@ -245,7 +245,10 @@ class NumberedRecordIdTest {
     create("rules", 1, 0);
     assertThat(rules(2))
         .isEqualTo(
-            GetRecordRulesResponse.newBuilder().setRetentionTimeMs(7 * 24 * HOUR_MS).build());
+            GetRecordRulesResponse.newBuilder()
+                .setDedupWindowMs(600_000)
+                .setRetentionTimeMs(7 * 24 * HOUR_MS)
+                .build());
 
     var created =
         QueueServiceGrpc.newBlockingStub(cluster.channel(1))

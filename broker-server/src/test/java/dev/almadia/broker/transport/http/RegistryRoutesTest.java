@@ -306,6 +306,7 @@ class RegistryRoutesTest {
   void aRegistrationAndItsCheckPassTheirWarningsOn() throws Exception {
     String millis = "{schema:'{\"type\":\"long\",\"logicalType\":\"timestamp-millis\"}'}";
     String path = "/subjects/timed/versions";
+    ask("PUT /config/timed", "{compatibilityPolicy:LENIENT}");
     assertThat(call(1, "POST " + path, millis).headers()).doesNotContainKey("warning");
     for (String route : List.of("POST /compatibility", "POST ")) {
       Response answer = call(1, route + path, millis.replace("millis", "micros"));
