@@ -387,12 +387,12 @@ class QueuesTest {
   }
 
   @Test
-  void produceWarnsOfIdsAndTimesWithoutEffect() {
+  void produceObeysIdsAndWarnsOfTimesWithoutEffect() {
     create("");
     String line = "produce " + name + " --from-json -H almadia-deliver-at=1700000000";
     String twice = "{\"recordId\":\"a\"}\n".repeat(2);
     assertThat(CLUSTER.run(line, twice).succeeds().err())
-        .containsOnlyOnce("dedup.window")
+        .contains("1 of them were already stored")
         .containsOnlyOnce("not milliseconds");
   }
 
