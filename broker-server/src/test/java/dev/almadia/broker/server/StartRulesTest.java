@@ -133,6 +133,12 @@ class StartRulesTest {
   }
 
   @Test
+  void aMarkerInAMissingDirectoryIsRefusedBeforeTheStart() {
+    assertRefused("does not exist: create it", "volume-marker=" + folder.resolve("missing/marker"));
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
   void aMarkerInTheDataDirectoryIsRefused() {
     assertThatThrownBy(() -> config("volume-marker=" + data.resolve("marker")))
         .hasMessageContaining("is in the data directory");
