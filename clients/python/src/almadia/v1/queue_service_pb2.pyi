@@ -423,27 +423,35 @@ class ReceiveResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[LeasedRecord, _Mapping]]] = ..., lease_ms: _Optional[int] = ..., empty_reason: _Optional[_Union[QueueEmptyReason, str]] = ..., losses: _Optional[_Iterable[_Union[_record_pb2.DataLoss, _Mapping]]] = ..., advice: _Optional[str] = ..., retention_time_ms: _Optional[int] = ...) -> None: ...
 
 class RedriveDeadLettersRequest(_message.Message):
-    __slots__ = ["all", "group", "ids", "page_token", "skip_gone"]
+    __slots__ = ["all", "consumer_group", "group", "ids", "page_token", "republish", "skip_gone", "validate_only"]
     ALL_FIELD_NUMBER: _ClassVar[int]
+    CONSUMER_GROUP_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     IDS_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    REPUBLISH_FIELD_NUMBER: _ClassVar[int]
     SKIP_GONE_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
     all: bool
+    consumer_group: str
     group: str
     ids: _containers.RepeatedCompositeFieldContainer[DeadLetterId]
     page_token: str
+    republish: bool
     skip_gone: bool
-    def __init__(self, group: _Optional[str] = ..., ids: _Optional[_Iterable[_Union[DeadLetterId, _Mapping]]] = ..., all: bool = ..., page_token: _Optional[str] = ..., skip_gone: bool = ...) -> None: ...
+    validate_only: bool
+    def __init__(self, group: _Optional[str] = ..., ids: _Optional[_Iterable[_Union[DeadLetterId, _Mapping]]] = ..., all: bool = ..., page_token: _Optional[str] = ..., skip_gone: bool = ..., republish: bool = ..., consumer_group: _Optional[str] = ..., validate_only: bool = ...) -> None: ...
 
 class RedriveDeadLettersResponse(_message.Message):
-    __slots__ = ["advice", "foreign", "left", "next_page_token", "redriven", "reopened", "retry_page_token", "skipped", "unfinished"]
+    __slots__ = ["advice", "foreign", "left", "next_page_token", "redriven", "reopened", "republished", "republished_bytes", "retry_page_token", "skipped", "unfinished"]
     ADVICE_FIELD_NUMBER: _ClassVar[int]
     FOREIGN_FIELD_NUMBER: _ClassVar[int]
     LEFT_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     REDRIVEN_FIELD_NUMBER: _ClassVar[int]
     REOPENED_FIELD_NUMBER: _ClassVar[int]
+    REPUBLISHED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    REPUBLISHED_FIELD_NUMBER: _ClassVar[int]
     RETRY_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_FIELD_NUMBER: _ClassVar[int]
     UNFINISHED_FIELD_NUMBER: _ClassVar[int]
@@ -453,10 +461,12 @@ class RedriveDeadLettersResponse(_message.Message):
     next_page_token: str
     redriven: int
     reopened: _containers.RepeatedScalarFieldContainer[str]
+    republished: int
+    republished_bytes: int
     retry_page_token: str
     skipped: int
     unfinished: int
-    def __init__(self, redriven: _Optional[int] = ..., skipped: _Optional[int] = ..., left: _Optional[int] = ..., advice: _Optional[str] = ..., next_page_token: _Optional[str] = ..., unfinished: _Optional[int] = ..., foreign: _Optional[int] = ..., retry_page_token: _Optional[str] = ..., reopened: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, redriven: _Optional[int] = ..., skipped: _Optional[int] = ..., left: _Optional[int] = ..., advice: _Optional[str] = ..., next_page_token: _Optional[str] = ..., unfinished: _Optional[int] = ..., foreign: _Optional[int] = ..., retry_page_token: _Optional[str] = ..., reopened: _Optional[_Iterable[str]] = ..., republished: _Optional[int] = ..., republished_bytes: _Optional[int] = ...) -> None: ...
 
 class RedriveRequest(_message.Message):
     __slots__ = ["group", "offsets", "partition", "topic"]

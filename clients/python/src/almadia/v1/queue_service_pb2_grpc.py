@@ -230,10 +230,12 @@ class QueueServiceServicer(object):
 
     def RedriveDeadLetters(self, request, context):
         """Redrives the originals of dead letters, and remembers that these are done. The caller must be allowed
-        to read the dead-letter topic and the originals' topics.
+        to read the dead-letter topic and, unless it only validates, the originals' topics. It must be allowed
+        to write to each topic that gets a copy.
 
         Access: GROUP_MANAGE on group
         Access: TOPIC_READ on ids.topic if set
+        Access: GROUP_USE on consumer_group if set
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

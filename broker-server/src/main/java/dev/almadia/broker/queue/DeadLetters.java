@@ -82,7 +82,7 @@ final class DeadLetters {
   private volatile String lastError = "";
   private volatile boolean wasDenied;
 
-  // Written when a transaction begins and ends, read by lists of jobs.
+  // Written when a transaction begins and ends, read by redrives.
   private volatile List<Long> committing = List.of();
 
   DeadLetters(BrokerContext broker, TransactionServices transactions) {

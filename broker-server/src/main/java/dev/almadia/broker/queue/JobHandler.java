@@ -21,21 +21,17 @@ import dev.almadia.internal.v1.CallLaneRequest;
 import dev.almadia.internal.v1.CallLaneResponse;
 import dev.almadia.v1.ChangeJobRequest;
 import dev.almadia.v1.ChangeJobResponse;
-import dev.almadia.v1.JobState;
 import dev.almadia.v1.ListJobsRequest;
 import dev.almadia.v1.ListJobsResponse;
-import dev.almadia.v1.OpenJob;
+import dev.almadia.v1.RedriveOutcome;
 import dev.almadia.v1.RedriveRequest;
 import io.grpc.Deadline;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Serves ListJobs and ChangeJob. Any thread; nothing blocks. */
 final class JobHandler {
@@ -75,41 +71,32 @@ final class JobHandler {
         });
   }
 
-  /** Those of the request's jobs that are dead, and whose letters may not be readable yet. */
-  CompletableFuture<Set<Long>> awaitingLetters(RedriveRequest request, CallContext call) {
+  /**
+   * The outcomes of those of the request's jobs that are not finished, by offset; linearizable.
+   * Until the upgrade is finished, a lane may not know the call, and the answer is empty.
+   */
+  CompletableFuture<Map<Long, RedriveOutcome>> probe(RedriveRequest request, CallContext call) {
+    if (!Features.isUsed(Feature.REDRIVE_OPTIONS, broker.image())) {
+      return CompletableFuture.completedFuture(Map.of());
+    }
     return lookup
         .find(request.getGroup(), request.getTopic(), List.of(request.getPartition()), call)
-        .thenCompose(queue -> {
-          CallLaneRequest.Builder list =
-              CallLaneRequest.newBuilder().setLane(queue.lane(request.getPartition()));
-          list.getListJobsBuilder()
-              .getRequestBuilder()
-              .setState(JobState.JOB_STATE_DEAD)
-              .setPageSize(PAGE_MAX);
-          return collectDead(list, new TreeSet<>(request.getOffsetsList()), new HashSet<>(), call);
+        .thenCompose(queue ->
+            calls.call(
+                CallLaneRequest.newBuilder()
+                    .setLane(queue.lane(request.getPartition()))
+                    .setProbe(request)
+                    .build(),
+                leaders.budget(call.deadline()),
+                Retryable::isForRepeatable))
+        .thenApply(probed -> {
+          Map<Long, RedriveOutcome> outcomes = new HashMap<>();
+          for (int i = 0; i < request.getOffsetsCount(); i++) {
+            outcomes.put(request.getOffsets(i), probed.getRedriven().getOutcomes(i));
+          }
+          outcomes.values().removeIf(RedriveOutcome.REDRIVE_OUTCOME_UNSPECIFIED::equals);
+          return outcomes;
         });
-  }
-
-  private CompletableFuture<Set<Long>> collectDead(
-      CallLaneRequest.Builder list, NavigableSet<Long> wanted, Set<Long> dead, CallContext call) {
-    if (wanted.isEmpty()) {
-      return CompletableFuture.completedFuture(dead);
-    }
-    list.getListJobsBuilder().setFromOffset(wanted.first());
-    return calls
-        .call(list.build(), leaders.budget(call.deadline()), Retryable::isForRepeatable)
-        .thenComposeAsync(
-            page -> {
-              Stream.concat(
-                      page.getJobsList().stream().map(OpenJob::getOffset),
-                      page.getCommittingOffsetsList().stream())
-                  .filter(wanted::contains)
-                  .forEach(dead::add);
-              return page.hasNextJobOffset()
-                  ? collectDead(list, wanted.tailSet(page.getNextJobOffset(), true), dead, call)
-                  : CompletableFuture.completedFuture(dead);
-            },
-            Async.timer(broker));
   }
 
   /** The token of the page that begins at a job. */

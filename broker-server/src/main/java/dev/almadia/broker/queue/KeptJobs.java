@@ -11,7 +11,6 @@ import dev.almadia.broker.partition.core.queue.JobListing;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.DeadLetter;
@@ -39,7 +38,7 @@ import java.util.stream.Collectors;
 /**
  * Serves ListDeadLetters and RedriveDeadLetters for a share group without a dead-letter topic,
  * whose kept jobs stand for its letters. A redrive changes the job's row, so it needs no marks and
- * no turns. Any thread; nothing blocks.
+ * no turns, and it has no copy to republish. Any thread; nothing blocks.
  */
 final class KeptJobs {
   /** A page ends after so many calls of ListJobs, even if it has room. */
@@ -212,8 +211,45 @@ final class KeptJobs {
                       id -> id.toBuilder().clearOffset().build(),
                       LinkedHashMap::new,
                       Collectors.toList()));
-      return Async.inTurn(broker, List.copyOf(byLane.values()), this::reopen)
+      return Async.inTurn(
+              broker,
+              List.copyOf(byLane.values()),
+              request.getValidateOnly() ? this::validate : this::reopen)
           .thenApply(done -> answer.setNextPageToken(nextToken).build());
+    }
+
+    private CompletableFuture<Ok> validate(List<DeadLetterId> ids) {
+      if (request.getAll()) {
+        answer.setLeft(answer.getLeft() + ids.size());
+        return CompletableFuture.completedFuture(Ok.OK);
+      }
+      return Async.inTurn(broker, ids, this::validateOne);
+    }
+
+    private CompletableFuture<Ok> validateOne(DeadLetterId id) {
+      ListJobsRequest first =
+          ListJobsRequest.newBuilder()
+              .setGroup(request.getGroup())
+              .setTopic(id.getTopic())
+              .setPartition(id.getPartition())
+              .setPageSize(1)
+              .setPageToken(JobHandler.tokenOf(id.getPartition(), id.getOffset()))
+              .build();
+      return jobs.list(first, call)
+          .thenApply(listed -> {
+            if (listed.getUnavailablePartitionsCount() > 0) {
+              throw new BrokerException(Errors.noLeader(id.getTopic(), id.getPartition()));
+            }
+            if (listed.getJobsList().stream()
+                .anyMatch(job ->
+                    job.getOffset() == id.getOffset()
+                        && job.getState() == JobState.JOB_STATE_DEAD)) {
+              answer.setLeft(answer.getLeft() + 1);
+            } else {
+              answer.setSkipped(answer.getSkipped() + 1);
+            }
+            return Ok.OK;
+          });
     }
 
     private CompletableFuture<Ok> reopen(List<DeadLetterId> ids) {

@@ -5,8 +5,13 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.QueueChecks;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
@@ -15,7 +20,6 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.PageBytes;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
@@ -54,7 +58,11 @@ final class LetterHandler {
   private static final int LEVEL_WITH_CALL = 3;
 
   /** What a redrive uses. */
-  record Parts(BrokerContext broker, LetterStore store, LetterRedrive.Reopener reopener) {
+  record Parts(
+      BrokerContext broker,
+      LetterStore store,
+      LetterRedrive.Reopener reopener,
+      Republisher republisher) {
     QueueRights rights() {
       return new QueueRights(broker);
     }
@@ -188,7 +196,9 @@ final class LetterHandler {
       RedriveDeadLettersRequest request, CallContext call) {
     String group = request.getGroup();
     var method = QueueServiceGrpc.getRedriveDeadLettersMethod();
-    return Async.ifAccepted(check(request), ok -> find(group, call, method))
+    return Async.ifAccepted(
+            check(request).then(ok -> checkOptions(request, broker.image())),
+            ok -> find(group, call, method))
         .thenCompose(found -> {
           if (QueueImage.keepsDead(found.getConfig())) {
             return kept.redrive(found, request, call);
@@ -208,17 +218,32 @@ final class LetterHandler {
                     group,
                     "has no dead-letter topic; 'almadia queues alter --dead-letter' sets one"));
           }
-          // The ends are from before the wait, or a double click would take second deaths.
-          return atOwner(
-              method,
-              request,
-              call,
-              () ->
-                  parts
-                      .store
-                      .open(group, topic)
-                      .thenCompose(log -> enqueue(group, () -> redrive(log, request, call))));
+          if (request.getValidateOnly()) {
+            return open(topic, request).thenCompose(log -> redrive(log, request, call));
+          }
+          return request.getRepublish()
+              ? parts.republisher.paced(call, () -> redriveInTurn(topic, request, call))
+              : redriveInTurn(topic, request, call);
         });
+  }
+
+  private CompletableFuture<LetterStore.Log> open(String topic, RedriveDeadLettersRequest request) {
+    return parts
+        .store
+        .open(request.getGroup(), topic)
+        .thenApply(log -> log.readBy(request.getConsumerGroup()));
+  }
+
+  private CompletableFuture<RedriveDeadLettersResponse> redriveInTurn(
+      String topic, RedriveDeadLettersRequest request, CallContext call) {
+    // The ends are from before the wait, or a double click would take second deaths.
+    return atOwner(
+        QueueServiceGrpc.getRedriveDeadLettersMethod(),
+        request,
+        call,
+        () ->
+            open(topic, request)
+                .thenCompose(log -> enqueue(log.group(), () -> redrive(log, request, call))));
   }
 
   /** Reopens jobs by their offsets, and marks their pending letters. */
@@ -271,6 +296,25 @@ final class LetterHandler {
         .store
         .cursors(log)
         .thenCompose(cursors -> new LetterRedrive(parts, log, cursors, request, call).run());
+  }
+
+  /** With the feature, no broker is left that would ignore the options of a forwarded call. */
+  static Decision<Ok> checkOptions(RedriveDeadLettersRequest request, MetadataImage image) {
+    String reader = request.getConsumerGroup();
+    if (reader.isEmpty() && !request.getRepublish() && !request.getValidateOnly()) {
+      return Decision.ok();
+    }
+    return Features.check(Feature.REDRIVE_OPTIONS, image)
+        .then(ok ->
+            reader.isEmpty() ? Decision.ok() : checkReader(reader, request.getGroup(), image));
+  }
+
+  /** The marks of another queue group change only in that group's turns. */
+  private static Decision<Ok> checkReader(String reader, String group, MetadataImage image) {
+    return RedriveGroups.ownerOf(reader, image).orElse(group).equals(group)
+        ? GroupNames.check("consumer_group", reader)
+        : QueueChecks.invalid(
+            "consumer_group", reader, "belongs to another queue group; choose another name");
   }
 
   private static Decision<Ok> check(RedriveDeadLettersRequest request) {

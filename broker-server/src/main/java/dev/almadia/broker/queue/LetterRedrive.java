@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.queue;
 
+import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -11,9 +12,10 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
 import dev.almadia.v1.RedriveOutcome;
@@ -25,23 +27,29 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
  * The work of one call of RedriveDeadLetters. One step at a time; nothing blocks.
  *
- * <p>It reopens some originals, and only then marks their letters. A crash between the two leaves
- * letters in the list whose jobs run, and never hides a letter whose job does not.
+ * <p>It reopens some originals or produces their copies, and only then marks their letters. A crash
+ * between the two leaves letters in the list whose jobs run, and never hides a letter whose job
+ * does not.
  */
 final class LetterRedrive {
   /** A call with {@code all} ends after so many reads, or after a window of letters. */
   private static final int READS_MAX = 32;
+
+  /** It also ends after so many bytes of copies, so that a quota can slow the next call. */
+  private static final long COPY_BYTES_MAX = 1 << 20;
 
   /** Calls Redrive. */
   interface Reopener {
@@ -97,10 +105,11 @@ final class LetterRedrive {
   }
 
   private CompletableFuture<Ok> redriveAll(LetterWalk walk, int readsLeft) {
-    int handled = answer.getRedriven() + answer.getSkipped() + answer.getLeft();
+    int handled = doneCount() + answer.getLeft();
     if (!walk.maybeFindOpen(cursors)
         || readsLeft == 0
         || handled >= RedriveCursor.WINDOW
+        || answer.getRepublishedBytes() >= COPY_BYTES_MAX
         || call.context().isCancelled()) {
       return CompletableFuture.completedFuture(Ok.OK);
     }
@@ -184,6 +193,13 @@ final class LetterRedrive {
     return nameOf(letter.getTopic(), letter.getPartition(), letter.getOffset());
   }
 
+  private static TopicPartition sourceOf(DeadLetter letter) {
+    return TopicPartition.newBuilder()
+        .setTopic(letter.getTopic())
+        .setPartition(letter.getPartition())
+        .build();
+  }
+
   /** A topic that was created after the letter has other records at its offsets. */
   static boolean mayHaveOriginal(MetadataImage image, String group, DeadLetter letter) {
     QueueImage queue = QueueImage.find(image, group, letter.getTopic());
@@ -204,12 +220,19 @@ final class LetterRedrive {
       parts
           .rights()
           .requireRedrive(
-              call, log.group(), Stream.concat(Stream.of(log.topic().name()), sources).toList());
+              call, log, Stream.concat(Stream.of(log.topic().name()), sources).toList());
     } catch (BrokerException e) {
-      throw answer.getRedriven() + answer.getSkipped() == 0
-          ? e
-          : new BrokerException(e.error().with(Failures.OUTCOME, "UNKNOWN"));
+      throw failed(e.error());
     }
+  }
+
+  private int doneCount() {
+    return answer.getRedriven() + answer.getRepublished() + answer.getSkipped();
+  }
+
+  /** A call that has done some letters must not claim that it had no effect. */
+  private BrokerException failed(BrokerError error) {
+    return new BrokerException(doneCount() == 0 ? error : error.with(Failures.OUTCOME, "UNKNOWN"));
   }
 
   /** Offsets of one partition, of which all letters are known. */
@@ -225,12 +248,18 @@ final class LetterRedrive {
     /** The cursor as it was last stored. */
     private RedriveCursor stored;
 
+    private final Map<Long, Record> copies;
+
+    /** The letters of the present part whose copies are still to be produced, by partition. */
+    private final Map<TopicPartition, List<DeadLetter>> toRepublish = new LinkedHashMap<>();
+
     Window(int partition, long from, LetterStore.Stretch stretch) {
       this.partition = partition;
       this.cursor = cursors.get(partition);
       this.stored = cursor.copy();
       this.from = from;
       this.to = stretch.to();
+      this.copies = stretch.copies();
       stretch.letters().stream()
           .filter(letter -> !cursor.isDone(letter.getId().getOffset()))
           .forEach(letter -> open.put(letter.getId().getOffset(), letter));
@@ -238,6 +267,14 @@ final class LetterRedrive {
 
     CompletableFuture<Ok> redrive(Predicate<Long> isWanted) {
       List<Long> wanted = open.keySet().stream().filter(isWanted).toList();
+      if (request.getValidateOnly()) {
+        requireRights(List.of());
+        long pending = LongStream.range(from, to).filter(one -> !cursor.isDone(one)).count();
+        answer
+            .setLeft(answer.getLeft() + wanted.size())
+            .setForeign(answer.getForeign() + pending - open.size());
+        return CompletableFuture.completedFuture(Ok.OK);
+      }
       requireRights(wanted.stream().map(this::letterAt).toList());
       passOverOthers();
       // If marks cannot be stored, each call would reopen the same records.
@@ -258,6 +295,7 @@ final class LetterRedrive {
         if (count > 0) {
           return reopen(rest.subList(0, count).stream().map(this::letterAt).toList())
               .thenCompose(ok -> save())
+              .thenCompose(ok -> republish())
               .thenComposeAsync(
                   ok -> redriveInParts(List.copyOf(rest.subList(count, rest.size()))),
                   Async.timer(parts.broker()));
@@ -277,12 +315,7 @@ final class LetterRedrive {
       Map<TopicPartition, List<DeadLetter>> bySource = new LinkedHashMap<>();
       for (DeadLetter letter : letters) {
         if (mayHaveOriginal(letter)) {
-          TopicPartition source =
-              TopicPartition.newBuilder()
-                  .setTopic(letter.getTopic())
-                  .setPartition(letter.getPartition())
-                  .build();
-          bySource.computeIfAbsent(source, none -> new ArrayList<>()).add(letter);
+          bySource.computeIfAbsent(sourceOf(letter), none -> new ArrayList<>()).add(letter);
         } else {
           settle(letter, RedriveOutcome.REDRIVE_OUTCOME_GONE);
         }
@@ -333,11 +366,21 @@ final class LetterRedrive {
         case REDRIVE_OUTCOME_UNFINISHED ->
             answer.setRedriven(answer.getRedriven() + 1).setUnfinished(answer.getUnfinished() + 1);
         case REDRIVE_OUTCOME_GONE -> {
+          boolean hasCopy = copies.containsKey(letter.getId().getOffset());
+          Optional<String> obstacle = parts.republisher().obstacle(log.group(), letter, hasCopy);
+          if (request.getRepublish() && obstacle.isEmpty()) {
+            toRepublish.computeIfAbsent(sourceOf(letter), _ -> new ArrayList<>()).add(letter);
+            return;
+          }
           if (!request.getSkipGone()) {
             leave(
                 "The original "
                     + originalOf(letter)
-                    + " is gone; to 'almadia queues redrive', add --republish to produce its copy, or --skip-gone");
+                    + " is gone"
+                    + obstacle.map(why -> ", and " + why).orElse("")
+                    + "; to 'almadia queues redrive', add "
+                    + (obstacle.isEmpty() ? "--republish to produce its copy, or " : "")
+                    + "--skip-gone");
             return;
           }
           answer.setSkipped(answer.getSkipped() + 1);
@@ -348,8 +391,46 @@ final class LetterRedrive {
           return;
         }
       }
+      markDone(letter);
+    }
+
+    private void markDone(DeadLetter letter) {
       cursor.markDone(letter.getId().getOffset());
       open.remove(letter.getId().getOffset());
+    }
+
+    private CompletableFuture<Ok> republish() {
+      var targets = List.copyOf(toRepublish.values());
+      toRepublish.clear();
+      return Async.inTurn(parts.broker(), targets, this::republish);
+    }
+
+    /** Each batch is marked before the next, so a call after a refusal produces no copy twice. */
+    private CompletableFuture<Ok> republish(List<DeadLetter> letters) {
+      if (letters.isEmpty()) {
+        return CompletableFuture.completedFuture(Ok.OK);
+      }
+      TopicPartition target = sourceOf(letters.getFirst());
+      List<Record> records = letters.stream().map(this::copyIn).toList();
+      RecordSet batch = parts.republisher().firstBatch(target.getTopic(), records);
+      int count = batch.getRecordsCount();
+      return Async.decided(parts.republisher().produce(target, batch, call))
+          .thenCompose(result -> {
+            if (result.isRefused()) {
+              throw failed(result.error());
+            }
+            letters.subList(0, count).forEach(this::markDone);
+            answer
+                .setRepublished(answer.getRepublished() + count)
+                .setRepublishedBytes(answer.getRepublishedBytes() + batch.getSerializedSize());
+            return save();
+          })
+          .thenComposeAsync(
+              ok -> republish(letters.subList(count, letters.size())), Async.timer(parts.broker()));
+    }
+
+    private Record copyIn(DeadLetter letter) {
+      return Objects.requireNonNull(copies.get(letter.getId().getOffset()));
     }
 
     /** Stores the marks, if they have changed. */

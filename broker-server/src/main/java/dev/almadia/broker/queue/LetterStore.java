@@ -15,6 +15,7 @@ import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.partition.core.record.DataLosses;
 import dev.almadia.broker.partition.read.FetchHandler;
 import dev.almadia.broker.partition.read.PartitionReads;
@@ -24,8 +25,6 @@ import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Cleanup;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.codec.text.LetterHeaders;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
@@ -72,8 +71,21 @@ final class LetterStore {
   private static final Position END =
       Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
 
-  /** A queue group's dead-letter topic, with the bounds of each partition at one time. */
-  record Log(String group, TopicImage topic, List<FoundPlace> bounds) {
+  /**
+   * A queue group's dead-letter topic, with the bounds of each partition at one time.
+   *
+   * @param reader the consumer group that stores the marks
+   */
+  record Log(String group, String reader, TopicImage topic, List<FoundPlace> bounds) {
+    Log(String group, TopicImage topic, List<FoundPlace> bounds) {
+      this(group, RedriveGroups.readerOf(group), topic, bounds);
+    }
+
+    /** The same log with the marks of a consumer group. An empty name changes nothing. */
+    Log readBy(String named) {
+      return named.isEmpty() ? this : new Log(group, named, topic, bounds);
+    }
+
     int partitions() {
       return bounds.size();
     }
@@ -87,8 +99,13 @@ final class LetterStore {
     }
   }
 
-  /** All letters of the group from one offset to before another, done or not. */
-  record Stretch(long from, long to, List<DeadLetter> letters, long bytes) {}
+  /**
+   * All letters of the group from one offset to before another, done or not.
+   *
+   * @param copies the originals that fitted into their letters, by the letters' offsets
+   */
+  record Stretch(
+      long from, long to, List<DeadLetter> letters, Map<Long, Record> copies, long bytes) {}
 
   private final BrokerContext broker;
   private final PositionLookup positions;
@@ -118,7 +135,7 @@ final class LetterStore {
   /** The same partitions with their present bounds. */
   CompletableFuture<Log> refresh(Log log) {
     return bounds(log.topic, log.topic.partitions())
-        .thenApply(bounds -> new Log(log.group, log.topic, bounds));
+        .thenApply(bounds -> new Log(log.group, log.reader, log.topic, bounds));
   }
 
   /** The log of each group up to one partition. It asks only that one, so the others look empty. */
@@ -162,7 +179,7 @@ final class LetterStore {
     CompletableFuture<ReadGroupsResponse> read =
         isEmpty
             ? CompletableFuture.completedFuture(ReadGroupsResponse.getDefaultInstance())
-            : groups.read(RedriveCursor.readerOf(log.group), null);
+            : groups.read(log.reader, null);
     return read.thenApply(found -> {
       Map<Integer, PartitionRecord> stored = new HashMap<>();
       found.getGroupsList().stream()
@@ -189,7 +206,7 @@ final class LetterStore {
 
   CompletableFuture<Ok> commit(Log log, int partition, RedriveCursor cursor, String principal) {
     GroupCommand.Builder command =
-        GroupCommand.newBuilder().setGroup(RedriveCursor.readerOf(log.group)).setOwner(principal);
+        GroupCommand.newBuilder().setGroup(log.reader).setOwner(principal);
     command
         .getCommitBuilder()
         .setMetadataRevision(broker.image().revision())
@@ -244,7 +261,7 @@ final class LetterStore {
           return loss == null
               ? CompletableFuture.failedFuture(thrown)
               : CompletableFuture.completedFuture(
-                  new Stretch(from, loss.getNextOffset(), List.of(), 0));
+                  new Stretch(from, loss.getNextOffset(), List.of(), Map.of(), 0));
         });
   }
 
@@ -255,6 +272,7 @@ final class LetterStore {
       throw new BrokerException(Errors.noLeader(asked.getTopic(), asked.getPartition()));
     }
     List<DeadLetter> letters = new ArrayList<>();
+    Map<Long, Record> copies = new HashMap<>();
     for (ByteString bytes : response.getBatchesList()) {
       StoredBatch batch = batchOf(bytes);
       for (int i = 0; i < batch.getRecords().getRecordsCount(); i++) {
@@ -264,6 +282,7 @@ final class LetterStore {
         Record record = batch.getRecords().getRecords(i);
         Optional<LetterHeaders> headers = LetterHeaders.of(log.group, record);
         if (headers.isPresent() && offset >= from && offset < to) {
+          headers.map(LetterHeaders::copy).ifPresent(copy -> copies.put(offset, copy));
           letters.add(
               describe(record, headers.get())
                   .setId(
@@ -275,7 +294,7 @@ final class LetterStore {
         }
       }
     }
-    return new Stretch(from, to, letters, response.getSerializedSize());
+    return new Stretch(from, to, letters, copies, response.getSerializedSize());
   }
 
   private static StoredBatch batchOf(ByteString bytes) {

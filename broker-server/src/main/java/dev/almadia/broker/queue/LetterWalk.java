@@ -3,7 +3,6 @@ package dev.almadia.broker.queue;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.PageRules;
-import dev.almadia.codec.text.RedriveCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -80,9 +80,11 @@ final class LocalLanes {
         lane.activity.heard(request.getAnnounce().getNamesList());
         yield CompletableFuture.completedFuture(answer);
       }
-      case LIST_JOBS ->
-          listJobs(lane, request.getListJobs())
-              .thenApply(page -> page.addAllCommittingOffsets(lane.deadLetters.committing()));
+      case LIST_JOBS -> listJobs(lane, request.getListJobs());
+      case PROBE ->
+          claim(lane)
+              .thenCompose(ok -> probe(lane, request.getProbe().getOffsetsList()))
+              .thenApply(answer::setRedriven);
       case CHANGE_JOB ->
           lane.inStep(step -> step.change(request.getChangeJob()))
               .thenApply(before -> answer.addJobs(before.value()));
@@ -186,6 +188,22 @@ final class LocalLanes {
       }
       return answer.build();
     });
+  }
+
+  /** A job whose letter is being committed is still dead, although its row may be finished. */
+  private static CompletableFuture<RedriveResponse> probe(QueueLane lane, List<Long> offsets) {
+    return lane.inStep(step -> offsets.stream().map(step::probe).toList())
+        .thenApply(outcomes -> {
+          List<Long> committing = lane.deadLetters.committing();
+          RedriveResponse.Builder answer = RedriveResponse.newBuilder();
+          for (int i = 0; i < offsets.size(); i++) {
+            answer.addOutcomes(
+                committing.contains(offsets.get(i))
+                    ? RedriveOutcome.REDRIVE_OUTCOME_LATER
+                    : outcomes.get(i));
+          }
+          return answer.build();
+        });
   }
 
   /** It needs no read, because a kept row has its key. */

@@ -11,7 +11,6 @@ import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.retention.QueueHolds;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.internal.v1.QueueStart;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.List;

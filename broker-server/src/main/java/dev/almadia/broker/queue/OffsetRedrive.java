@@ -8,7 +8,6 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.ErrorReason;
@@ -38,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * LetterRedrive}, which marks them. Otherwise a later redrive of all letters would run these jobs
  * again. Jobs without a pending letter are simply reopened.
  *
- * <p>A letter may be committed at any time. So the turn first asks which jobs still wait for their
- * letters, and leaves those for later. Only then does it search to the ends of the log, which by
- * now include the letters of all other jobs.
+ * <p>A job may die at any time. So the turn first probes the jobs, and reopens only those that are
+ * finished then. It searches their letters to the ends that the log has after the probe. Of a job
+ * that is still to run, it marks only the letters that it has found before the probe.
  */
 final class OffsetRedrive {
   /** What a note holds if the ranges are ten offsets apart. */
@@ -131,11 +130,15 @@ final class OffsetRedrive {
 
   /** Reopens the jobs, in the group's turn. */
   CompletableFuture<RedriveResponse> run() {
-    return jobs.awaitingLetters(request, call)
-        .thenCompose(dead -> {
-          dead.forEach(offset -> outcomes.put(offset, RedriveOutcome.REDRIVE_OUTCOME_LATER));
-          letters.keySet().removeAll(dead);
-          wanted.removeAll(dead);
+    return jobs.probe(request, call)
+        .thenCompose(probed -> {
+          outcomes.putAll(probed);
+          wanted.removeAll(probed.keySet());
+          probed.forEach((offset, outcome) -> {
+            if (outcome != RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED) {
+              letters.remove(offset);
+            }
+          });
           return parts.store().refresh(log);
         })
         .thenCompose(latest -> {
@@ -192,7 +195,8 @@ final class OffsetRedrive {
     RedriveDeadLettersRequest.Builder selection =
         RedriveDeadLettersRequest.newBuilder().setGroup(log.group());
     pending.forEach(one -> selection.addIds(one.id));
-    var noting = new LetterHandler.Parts(parts.broker(), parts.store(), this::reopen);
+    var noting =
+        new LetterHandler.Parts(parts.broker(), parts.store(), this::reopen, parts.republisher());
     // The caller learns nothing about the letters, so it needs no right to read them.
     CallContext own = CallContext.detached(QueueRights.brokerFor(call.caller()), call.context());
     return new LetterRedrive(noting, log, cursors, selection.build(), own)

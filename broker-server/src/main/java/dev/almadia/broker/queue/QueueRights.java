@@ -12,13 +12,13 @@ import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.security.AccessControl;
 import dev.almadia.broker.security.AccessControl.Origin;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.internal.v1.StoredCaller;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
@@ -115,17 +115,29 @@ record QueueRights(BrokerContext broker) {
   }
 
   /** Throws unless the caller may still redrive a group's letters, and read these topics. */
-  void requireRedrive(CallContext call, String group, List<String> topics) {
+  void requireRedrive(CallContext call, LetterStore.Log log, List<String> topics) {
     AccessControl access = broker.access();
     Caller caller = call.caller();
     Origin origin = call.origin(QueueServiceGrpc.getRedriveDeadLettersMethod());
     CallRights.check(call.context()).require();
     topics.forEach(topic -> check(caller, PERMISSION_TOPIC_READ, topic, origin).require());
-    // The marks belong to the queue group, so they need no grant of their own. A deny still wins.
-    String marks = RedriveCursor.readerOf(group);
-    if (broker.image().access().aclsFor(caller).denies(Actions.of(PERMISSION_GROUP_USE), marks)) {
+    // The queue group's own marks need no grant. A deny still wins.
+    String marks = log.reader();
+    if (!marks.equals(RedriveGroups.readerOf(log.group()))
+        || broker
+            .image()
+            .access()
+            .aclsFor(caller)
+            .denies(Actions.of(PERMISSION_GROUP_USE), marks)) {
       access.check(caller, PERMISSION_GROUP_USE, marks, origin).require();
     }
+  }
+
+  /** Checks that the caller of a redrive may still produce copies to a topic. */
+  Decision<Ok> checkRepublish(CallContext call, String topic) {
+    Origin origin = call.origin(QueueServiceGrpc.getRedriveDeadLettersMethod());
+    return CallRights.check(call.context())
+        .then(ok -> check(call.caller(), PERMISSION_TOPIC_WRITE, topic, origin));
   }
 
   Decision<Ok> check(Caller caller, Permission permission, String topic, Origin origin) {

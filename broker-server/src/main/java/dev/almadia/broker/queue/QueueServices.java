@@ -79,7 +79,11 @@ public final class QueueServices implements KafkaQueueCalls {
     holds = new NeededRecords(broker, parts.partitions(), store);
     KeptJobs kept = new KeptJobs(broker, jobs, (request, call) -> reopen(request, true, call));
     var redrives =
-        new LetterHandler.Parts(broker, store, (request, call) -> reopen(request, false, call));
+        new LetterHandler.Parts(
+            broker,
+            store,
+            (request, call) -> reopen(request, false, call),
+            new Republisher(broker, transactions));
     letters = new LetterHandler(leaders, lookup, redrives, jobs, kept);
     reports = new QueueReports(broker, calls, lookup, new LetterCounts(broker, store));
     lanes.start();

@@ -154,6 +154,10 @@ class LettersTest {
   }
 
   private static void forge(QueueCalls queue, int partition, int count) {
+    forge(queue, partition, count, 0);
+  }
+
+  private static void forge(QueueCalls queue, int partition, int count, int letterPartition) {
     Record.Builder letter = Record.newBuilder();
     Map.of(
             "topic",
@@ -169,7 +173,8 @@ class LettersTest {
                 .addHeadersBuilder()
                 .setKey("__dlq.errors." + key)
                 .setValue(ByteString.copyFromUtf8(value)));
-    var request = ProduceRequest.newBuilder().setTopic(queue.topic() + ".dead").setPartition(0);
+    var request =
+        ProduceRequest.newBuilder().setTopic(queue.topic() + ".dead").setPartition(letterPartition);
     request
         .getBatchBuilder()
         .getRecordsBuilder()
@@ -364,6 +369,86 @@ class LettersTest {
   }
 
   @Test
+  void aJobThatDiesDuringARedriveByOffsetIsNotReopenedAndKeepsItsLetter() {
+    int partitions = 40;
+    topic("during", 1);
+    topic("during.dead", partitions);
+    cluster.awaitSettled();
+    QueueCalls queue =
+        at(1, "during").create(QueueConfig.newBuilder().setDeadLetterTopic("during.dead"));
+    queue.produce(0, "dead", "running");
+    kill(queue, 1);
+    var running = queue.take(1).getFirst();
+    // The call stores the marks of one partition after the other, which leaves time for the death.
+    IntStream.range(1, partitions).forEach(one -> forge(queue, 0, 1, one));
+
+    var call =
+        CompletableFuture.supplyAsync(
+            () -> queue.stub().redrive(byOffset(queue, LongStream.of(0, 1))),
+            task -> new Thread(task).start());
+    assertThat(QueueCalls.values(queue.take(1))).containsExactly("dead");
+    queue.settle(running, SETTLE_ACTION_REJECT);
+
+    assertThat(call.join().getOutcomesList())
+        .containsExactly(
+            RedriveOutcome.REDRIVE_OUTCOME_REOPENED, RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED);
+    await().until(() -> queue.stats().getDeadLettered() == 2);
+    assertThat(queue.poll().getRecordsList()).isEmpty();
+  }
+
+  @Test
+  void aRedriveByOffsetMarksTheEarlierLetterOfAnUnfinishedJob() {
+    QueueCalls queue = queue("unread", 1);
+    queue.produce(0, "a");
+    forge(queue, 0, 1);
+
+    assertThat(queue.stub().redrive(byOffset(queue, LongStream.of(0))).getOutcomesList())
+        .containsExactly(RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED);
+
+    assertThat(offsets(queue)).isEmpty();
+  }
+
+  @Test
+  void copiesThatFillSeveralBatchesAreRepublishedOnceAndInOrder() {
+    Topic.Builder small = Topic.newBuilder().setTopic("copies").setPartitions(1);
+    small.getConfigBuilder().setMaxBatchBytes(65_536).setMaxRecordBytes(65_536);
+    new TransactionCalls(cluster.channel(1)).create(small);
+    topic("copies.dead", 1);
+    cluster.awaitSettled();
+    QueueCalls queue =
+        at(2, "copies").create(QueueConfig.newBuilder().setDeadLetterTopic("copies.dead"));
+    List<String> values = IntStream.range(0, 20).mapToObj(i -> i + "x".repeat(4_000)).toList();
+    values.forEach(value -> queue.produce(0, value));
+    kill(queue, 20);
+    await().until(() -> offsets(queue).size() == 20);
+    trim(queue, "copies", 20);
+    var request = some(queue).setAll(true).setRepublish(true);
+
+    assertThat(redrive(queue, request.clone().setValidateOnly(true)).getLeft()).isEqualTo(20);
+    assertThat(queue.poll().getRecordsList()).isEmpty();
+    assertThat(redrive(queue, request).getRepublished()).isEqualTo(20);
+    assertThat(redrive(queue, request).getRepublished()).isZero();
+
+    assertThat(QueueCalls.values(queue.take(20))).isEqualTo(values);
+    assertThat(queue.poll().getRecordsList()).isEmpty();
+    assertThat(offsets(queue)).isEmpty();
+  }
+
+  @Test
+  void aNamedConsumerGroupHasItsOwnMarksAndIsNotThatOfAnotherQueueGroup() {
+    QueueCalls queue = queue("named", 1);
+    queue("neighbor", 1);
+    forge(queue, 2);
+    var request = some(queue).setAll(true).setSkipGone(true).setConsumerGroup("mine");
+
+    assertThat(redrive(queue, request).getSkipped()).isEqualTo(2);
+    assertThat(redrive(queue, request).getSkipped()).isZero();
+    assertThat(offsets(queue)).hasSize(2);
+    assertThatThrownBy(() -> redrive(queue, request.setConsumerGroup("neighbor.redrive")))
+        .hasMessageContaining("belongs to another queue group");
+  }
+
+  @Test
   void aRedriveByOffsetMarksAllLettersOfItsJob() {
     QueueCalls queue = queue("twice", 1);
     queue.produce(0, "a");
@@ -411,6 +496,8 @@ class LettersTest {
         .extracting(DeadLetter::getReason)
         .containsExactly("no good", "no good", "no good");
 
+    assertThat(redrive(queue, some(queue, 1, 7).setValidateOnly(true)))
+        .isEqualTo(RedriveDeadLettersResponse.newBuilder().setLeft(1).setSkipped(1).build());
     assertThat(redrive(queue, some(queue, 1)).getReopenedList()).containsExactly("kept/0@1");
     queue.settle(queue.take(1).get(0), SETTLE_ACTION_ACCEPT);
     assertThat(redrive(queue, some(queue, 1)).getSkipped()).isEqualTo(1);

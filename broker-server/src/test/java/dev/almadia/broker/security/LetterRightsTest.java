@@ -85,6 +85,48 @@ class LetterRightsTest {
   }
 
   @Test
+  void aRepublishNeedsTheCallersRightAndQuotaToWrite() {
+    String group = "group: 'mail3' ";
+    createTopics("r.jobs", "r.dead");
+    ok(admin, "CreateQueueGroup", group + "topics: 'r.jobs' config {dead_letter_topic: 'r.dead'}");
+    String header = "headers {key: '__dlq.errors.%s' value: '%s'} ";
+    ok(
+        admin,
+        "Produce",
+        "topic: 'r.dead' batch {records {records {value: '%s' %s}}}"
+            .formatted(
+                "x".repeat(500_000),
+                header
+                    .repeat(4)
+                    .formatted("topic", "r.jobs", "partition", 0, "offset", 9, "group", "mail3")));
+    Channel caller = owner(cluster, "copier", "topic_patterns: 'r.dead'");
+    String all = group + "all: true ";
+    assertThat(call(caller, "RedriveDeadLetters", all + "validate_only: true")).contains("left: 1");
+
+    grant("copier", "READER", "r.jobs");
+    assertThat(call(caller, "RedriveDeadLetters", all + "consumer_group: 'other'"))
+        .startsWith("ACCESS_DENIED");
+    assertThat(call(caller, "RedriveDeadLetters", all + "republish: true"))
+        .startsWith("ACCESS_DENIED")
+        .contains("TOPIC_WRITE");
+
+    ok(admin, "SetQuota", "quota {principal: 'key:copier' in_bytes_per_second: 1024}");
+    grant("copier", "WRITER", "r.jobs");
+    assertThat(call(caller, "RedriveDeadLetters", all + "republish: true"))
+        .contains("republished: 1");
+    assertThat(call(caller, "RedriveDeadLetters", all + "republish: true")).startsWith("THROTTLED");
+  }
+
+  private static void grant(String name, String role, String topic) {
+    ok(
+        admin,
+        "GrantRole",
+        "binding {principal: 'key:%s' role: ACCESS_ROLE_%s topic_patterns: '%s'}"
+            .formatted(name, role, topic));
+    cluster.awaitSettled();
+  }
+
+  @Test
   void aRefusedDeadLetterWaitsForAGrantOrAnotherWriter() {
     String group = "group: 'mail2' ";
     String config = "config {scheduled: true dead_letter_topic: 'w.dead'}";

@@ -3,7 +3,6 @@ package dev.almadia.cli.queues;
 
 import dev.almadia.cli.common.Pacer;
 import dev.almadia.client.QueueAdmin;
-import dev.almadia.codec.text.RedriveCursor;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
@@ -13,17 +12,32 @@ import java.util.function.Consumer;
 
 /** Has the broker redrive dead letters, and counts the results. One thread. */
 final class BrokerRedrive {
-  static final long RETRY_NANOS = 200_000_000;
+  private static final long RETRY_NANOS = 200_000_000;
+
+  /** One call takes so many letters. */
+  private static final int IDS_MAX = 1_000;
+
+  /** What became of a record of the dead-letter topic. */
+  enum Result {
+    REOPENED,
+    /** Its original was in the queue already. */
+    UNFINISHED,
+    REPUBLISHED,
+    SKIPPED,
+    /** It is no dead letter of this group. */
+    FOREIGN,
+    /** It waits for another run. */
+    LEFT
+  }
 
   private final QueueAdmin queues;
   private final RedriveDeadLettersRequest base;
-  private final Tally<Redriver.Result> tally;
+  private final Tally<Result> tally;
   private String advice = "";
 
-  BrokerRedrive(QueueAdmin queues, String group, boolean skipsGone, Tally<Redriver.Result> tally) {
+  BrokerRedrive(QueueAdmin queues, RedriveDeadLettersRequest base, Tally<Result> tally) {
     this.queues = queues;
-    this.base =
-        RedriveDeadLettersRequest.newBuilder().setGroup(group).setSkipGone(skipsGone).build();
+    this.base = base;
     this.tally = tally;
   }
 
@@ -33,10 +47,9 @@ final class BrokerRedrive {
   }
 
   void some(List<DeadLetterId> letters, Consumer<String> onReopened) {
-    for (int from = 0; from < letters.size(); from += RedriveCursor.WINDOW) {
+    for (int from = 0; from < letters.size(); from += IDS_MAX) {
       RedriveDeadLettersRequest.Builder request = base.toBuilder();
-      request.addAllIds(
-          letters.subList(from, Math.min(letters.size(), from + RedriveCursor.WINDOW)));
+      request.addAllIds(letters.subList(from, Math.min(letters.size(), from + IDS_MAX)));
       RedriveDeadLettersResponse answer = call(request);
       answer.getReopenedList().forEach(onReopened);
       countLeft(answer);
@@ -49,7 +62,8 @@ final class BrokerRedrive {
     long progressNanos = System.nanoTime();
     do {
       RedriveDeadLettersResponse answer = call(request);
-      progressNanos = answer.getRedriven() > 0 ? System.nanoTime() : progressNanos;
+      progressNanos =
+          answer.getRedriven() + answer.getRepublished() > 0 ? System.nanoTime() : progressNanos;
       if (!answer.getRetryPageToken().isEmpty()
           && System.nanoTime() - progressNanos < patience.toNanos()) {
         Pacer.awaitUntil(System.nanoTime() + RETRY_NANOS);
@@ -63,19 +77,20 @@ final class BrokerRedrive {
 
   private RedriveDeadLettersResponse call(RedriveDeadLettersRequest.Builder request) {
     RedriveDeadLettersResponse answer = queues.redriveDeadLetters(request.build());
-    count(Redriver.Result.REOPENED, answer.getRedriven() - answer.getUnfinished());
-    count(Redriver.Result.UNFINISHED, answer.getUnfinished());
-    count(Redriver.Result.SKIPPED, answer.getSkipped());
-    count(Redriver.Result.FOREIGN, answer.getForeign());
+    count(Result.REOPENED, answer.getRedriven() - answer.getUnfinished());
+    count(Result.UNFINISHED, answer.getUnfinished());
+    count(Result.REPUBLISHED, answer.getRepublished());
+    count(Result.SKIPPED, answer.getSkipped());
+    count(Result.FOREIGN, answer.getForeign());
     return answer;
   }
 
   private void countLeft(RedriveDeadLettersResponse answer) {
-    count(Redriver.Result.LEFT, answer.getLeft());
+    count(Result.LEFT, answer.getLeft());
     advice = advice.isEmpty() ? answer.getAdvice() : advice;
   }
 
-  private void count(Redriver.Result result, long letters) {
+  private void count(Result result, long letters) {
     for (long i = 0; i < letters; i++) {
       tally.add(result);
     }

@@ -109,7 +109,7 @@ class QueueOperationsTest {
   }
 
   @Test
-  void theBrokerAndTheCommandSeeEachOthersMarks() {
+  void eachOptionOfARedriveSeesTheMarksOfTheOthers() {
     rejectAll("bad");
 
     assertThat(out("queues redrive # 0@2")).isEqualTo("1 reopened\n");

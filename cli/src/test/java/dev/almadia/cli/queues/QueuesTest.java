@@ -22,6 +22,7 @@ import dev.almadia.client.Worker;
 import dev.almadia.client.WorkerOptions;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.LeasedRecord;
+import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.QueueEmptyReason;
 import dev.almadia.v1.QueueStats;
 import dev.almadia.v1.Record;
@@ -534,6 +535,28 @@ class QueuesTest {
 
     assertThat(run("queues redrive # --republish").succeeds().out()).isEqualTo("1 republished\n");
     assertThat(lease().getRecord()).isEqualTo(first);
+  }
+
+  @Test
+  void republishesAtOnceEraseNoMark() {
+    create(DEAD, "a", "b", "c", "d", "e", "f");
+    rejectAll(6);
+    run("topics trim # --all --yes").succeeds();
+    awaitLetters(6);
+    var list = ListDeadLettersRequest.newBuilder().setGroup(name).build();
+
+    var runs =
+        client.admin().queues().deadLetters(list).getDeadLettersList().stream()
+            .map(letter -> letter.getId().getPartition() + "@" + letter.getId().getOffset())
+            .map(letter ->
+                CompletableFuture.supplyAsync(
+                    () -> run("queues redrive # --republish " + letter),
+                    task -> new Thread(task).start()))
+            .toList();
+
+    assertThat(runs).hasSize(6).allMatch(one -> one.join().out().equals("1 republished\n"));
+    assertThat(client.admin().queues().deadLetters(list).getDeadLettersList()).isEmpty();
+    assertThat(stats().getBacklog()).isEqualTo(6);
   }
 
   @Test

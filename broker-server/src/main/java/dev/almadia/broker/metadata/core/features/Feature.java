@@ -156,7 +156,12 @@ public enum Feature {
   /** A look-up of a key asks all partitions. Earlier versions do not report tombstones. */
   KEY_SEARCH("key-search", 6),
   /** Record ids have a default window, and a topic whose window is off refuses them. */
-  DEFAULT_DEDUP("default-dedup", 6);
+  DEFAULT_DEDUP("default-dedup", 6),
+  /**
+   * RedriveDeadLetters can republish, name its consumer group and only validate, and Redrive probes
+   * its jobs first. Earlier versions would ignore the options, and redrive.
+   */
+  REDRIVE_OPTIONS("redrive-options", 6);
 
   private final String apiName;
   private final int level;

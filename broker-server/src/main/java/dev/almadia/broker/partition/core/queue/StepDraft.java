@@ -335,6 +335,22 @@ public final class StepDraft {
     return RedriveOutcome.REDRIVE_OUTCOME_REOPENED;
   }
 
+  /** What a redrive answers for a record that is not finished; no outcome for a finished one. */
+  public RedriveOutcome probe(long offset) {
+    // A letter is marked on this answer, so a deposed leader must not give it.
+    needsEntry = true;
+    if (offset < facts.logStartOffset() || offset >= facts.endOffset()) {
+      return RedriveOutcome.REDRIVE_OUTCOME_GONE;
+    }
+    QueueRow row = queue.find(offset);
+    if (row == null && offset < queue.nextOffset) {
+      return RedriveOutcome.REDRIVE_OUTCOME_UNSPECIFIED;
+    }
+    return row != null && (row.isDead() || row.isKept())
+        ? RedriveOutcome.REDRIVE_OUTCOME_LATER
+        : RedriveOutcome.REDRIVE_OUTCOME_UNFINISHED;
+  }
+
   /** Reopens a record only if it is kept, so that a repeated call runs no job twice. */
   public RedriveOutcome redriveKept(long offset) {
     needsEntry = true;

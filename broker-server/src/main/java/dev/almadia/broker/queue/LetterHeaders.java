@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.codec.text;
+package dev.almadia.broker.queue;
 
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason why it died
  * @param copy the original without these headers; null if it did not fit
  */
-public record LetterHeaders(
+record LetterHeaders(
     TopicPartition source,
     long sourceOffset,
     int deliveries,
@@ -32,10 +32,10 @@ public record LetterHeaders(
   private static final Pattern LONG = Pattern.compile("[0-9]{1,18}");
 
   /** The header that names the queue group. */
-  public static final String GROUP = PREFIX + "group";
+  static final String GROUP = PREFIX + "group";
 
   /** Empty if the record is no dead letter of this group. */
-  public static Optional<LetterHeaders> of(String group, Record stored) {
+  static Optional<LetterHeaders> of(String group, Record stored) {
     // The broker's headers come last. The original may have its own of the same names before them.
     List<Header> headers = stored.getHeadersList();
     Map<String, String> added = new HashMap<>();

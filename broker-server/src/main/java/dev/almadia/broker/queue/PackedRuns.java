@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.codec.text;
+package dev.almadia.broker.queue;
 
 import java.util.Comparator;
 import java.util.stream.IntStream;

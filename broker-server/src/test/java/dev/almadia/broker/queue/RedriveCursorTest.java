@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.codec.text;
+package dev.almadia.broker.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

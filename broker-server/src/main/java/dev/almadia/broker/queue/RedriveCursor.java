@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.codec.text;
+package dev.almadia.broker.queue;
 
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 
@@ -31,9 +25,9 @@ import java.util.TreeMap;
  * <p>A note is short. A redrive therefore asks for {@link #room} before it reopens records, since a
  * letter that it could not mark would have its work done twice.
  */
-public final class RedriveCursor {
+final class RedriveCursor {
   /** One Redrive call takes so many offsets. */
-  public static final int WINDOW = 1_000;
+  static final int WINDOW = 1_000;
 
   /** A note has 512 characters, and its prefix takes up to 32. */
   private static final int CHARS_MAX = 480;
@@ -44,13 +38,6 @@ public final class RedriveCursor {
   private static final int BITS_MAX = CHARS_MAX * 4;
   private static final int RADIX = 36;
   private static final String RUN = "[0-9a-z]{1,10}\\+[0-9a-z]{1,10}";
-  private static final String READER_SUFFIX = ".redrive";
-
-  /** The longest group name that a broker takes. */
-  private static final int GROUP_BYTES_MAX = 1_024;
-
-  /** Each has up to four bytes. */
-  private static final int READER_PREFIX_CHARS = 200;
 
   private long offset;
 
@@ -62,7 +49,7 @@ public final class RedriveCursor {
   private boolean mayPack;
 
   /** A note for another offset is from before a seek of the consumer group, and is ignored. */
-  public RedriveCursor(long committedOffset, String note) {
+  RedriveCursor(long committedOffset, String note) {
     offset = committedOffset;
     if (note.matches(bitsPrefix() + "[0-9a-f]+")) {
       BigInteger bits = new BigInteger(note.substring(bitsPrefix().length()), 16);
@@ -92,55 +79,12 @@ public final class RedriveCursor {
   }
 
   /** Lets the note hold more marks, in the form that only brokers of feature level 6 read. */
-  public void allowPacking() {
+  void allowPacking() {
     mayPack = true;
   }
 
-  /**
-   * The consumer group that stores the cursors of a queue group. If the suffix does not fit, a hash
-   * replaces the end of the name.
-   */
-  public static String readerOf(String group) {
-    if ((group + READER_SUFFIX).getBytes(StandardCharsets.UTF_8).length <= GROUP_BYTES_MAX) {
-      return group + READER_SUFFIX;
-    }
-    return group.substring(0, group.offsetByCodePoints(0, READER_PREFIX_CHARS))
-        + "-"
-        + sha256(group)
-        + READER_SUFFIX;
-  }
-
-  /**
-   * The inverse of {@link #readerOf}.
-   *
-   * @param groups the names of all queue groups
-   */
-  public static Optional<String> groupOf(String reader, NavigableSet<String> groups) {
-    if (!reader.endsWith(READER_SUFFIX)) {
-      return Optional.empty();
-    }
-    String stem = reader.substring(0, reader.length() - READER_SUFFIX.length());
-    if (groups.contains(stem) || stem.codePointCount(0, stem.length()) <= READER_PREFIX_CHARS) {
-      return Optional.of(stem).filter(groups::contains);
-    }
-    String prefix = stem.substring(0, stem.offsetByCodePoints(0, READER_PREFIX_CHARS));
-    return groups.tailSet(prefix).stream()
-        .takeWhile(group -> group.startsWith(prefix))
-        .filter(group -> readerOf(group).equals(reader))
-        .findFirst();
-  }
-
-  private static String sha256(String text) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      return HexFormat.of().formatHex(digest.digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
-  }
-
   /** An independent cursor with the same marks. */
-  public RedriveCursor copy() {
+  RedriveCursor copy() {
     RedriveCursor copy = new RedriveCursor(offset, "");
     copy.runs.putAll(runs);
     copy.mayPack = mayPack;
@@ -148,40 +92,40 @@ public final class RedriveCursor {
   }
 
   /** The first offset that is not done. */
-  public long offset() {
+  long offset() {
     return offset;
   }
 
   /** Whether this offset needs no redrive. */
-  public boolean isDone(long letterOffset) {
+  boolean isDone(long letterOffset) {
     return nextOpen(letterOffset) > letterOffset;
   }
 
   /** The first offset from this one on that is not done. */
-  public long nextOpen(long from) {
+  long nextOpen(long from) {
     Map.Entry<Long, Long> run = runs.floorEntry(from);
     return Math.max(from, run == null ? offset : run.getValue());
   }
 
   /** The first done offset after one that is not done; Long.MAX_VALUE if there is none. */
-  public long nextDone(long open) {
+  long nextDone(long open) {
     Long start = runs.higherKey(open);
     return start == null ? Long.MAX_VALUE : start;
   }
 
   /** Where the offsets that are not done begin, before one of them. */
-  public long openSince(long open) {
+  long openSince(long open) {
     Map.Entry<Long, Long> run = runs.floorEntry(open);
     return run == null ? offset : run.getValue();
   }
 
   /** Marks one offset. */
-  public void markDone(long letterOffset) {
+  void markDone(long letterOffset) {
     markDone(letterOffset, letterOffset + 1);
   }
 
   /** Marks the offsets from one to before another. */
-  public void markDone(long from, long to) {
+  void markDone(long from, long to) {
     if (to <= Math.max(from, offset)) {
       return;
     }
@@ -197,7 +141,7 @@ public final class RedriveCursor {
   }
 
   /** Marks all earlier offsets. */
-  public void advanceTo(long nextOffset) {
+  void advanceTo(long nextOffset) {
     markDone(offset, nextOffset);
   }
 
@@ -207,7 +151,7 @@ public final class RedriveCursor {
    *
    * @param ascending at least one offset that is not done
    */
-  public int room(List<Long> ascending) {
+  int room(List<Long> ascending) {
     long span = Math.max(end(), ascending.get(ascending.size() - 1) + 1) - offset;
     int runChars = 2 * Long.toString(span, RADIX).length() + 2;
     int charsMax = CHARS_MAX - (ascending.get(0) == offset ? 0 : RESERVED_CHARS);
@@ -230,12 +174,12 @@ public final class RedriveCursor {
   }
 
   /** Whether a commit can store the note. */
-  public boolean fits() {
+  boolean fits() {
     return fitsAsBits() || (mayPack && packed().freeBits(CHARS_MAX) >= 0) || fitsAsRuns();
   }
 
   /** The note to commit with {@link #offset}. */
-  public String note() {
+  String note() {
     if (runs.isEmpty()) {
       return "";
     }
