@@ -25,7 +25,6 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.ProduceAtomicResponse;
 import dev.almadia.v1.Record;
-import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import io.grpc.Context;
 import java.util.ArrayList;
@@ -238,7 +237,8 @@ final class DeadLetters {
                   .setTopic(target.name())
                   .setPartition(facts.partition() % target.partitions().size())
                   .setBatch(
-                      RecordBatch.newBuilder().setRecords(RecordSet.newBuilder().addRecords(copy)))
+                      TopicBatches.of(
+                          target.config(), RecordSet.newBuilder().addRecords(copy).build()))
                   .build()
                   .toByteString()));
     }

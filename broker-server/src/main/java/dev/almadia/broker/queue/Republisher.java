@@ -20,6 +20,7 @@ import dev.almadia.v1.Record;
 import dev.almadia.v1.RecordBatch;
 import dev.almadia.v1.RecordSet;
 import dev.almadia.v1.RedriveDeadLettersResponse;
+import dev.almadia.v1.TopicConfig;
 import dev.almadia.v1.TopicPartition;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -51,8 +52,7 @@ record Republisher(BrokerContext broker, TransactionServices transactions) {
 
   /** As many of the first copies as one batch of the topic holds, and at least one. */
   RecordSet firstBatch(String name, List<Record> copies) {
-    TopicImage topic = broker.image().topic(name);
-    long room = topic == null ? 0 : TopicConfigs.withDefaults(topic.config()).getMaxBatchBytes();
+    long room = configOf(name).getMaxBatchBytes();
     RecordSet.Builder batch = RecordSet.newBuilder();
     for (Record copy : copies) {
       room -= copy.getSerializedSize() + FRAME_BYTES;
@@ -64,13 +64,29 @@ record Republisher(BrokerContext broker, TransactionServices transactions) {
     return batch.build();
   }
 
+  /** A deleted topic has the defaults here, and refuses the batch later. */
+  private TopicConfig configOf(String name) {
+    TopicImage topic = broker.image().topic(name);
+    return TopicConfigs.withDefaults(
+        topic == null ? TopicConfig.getDefaultInstance() : topic.config());
+  }
+
   /** Produces all or none. The caller cannot cancel it, because the marks must follow. */
-  CompletableFuture<Ok> produce(TopicPartition target, RecordSet batch, CallContext call) {
+  CompletableFuture<Ok> produce(TopicPartition target, RecordSet copies, CallContext call) {
+    TopicConfig config = configOf(target.getTopic());
+    return broker
+        .readPool()
+        .supply(() -> TopicBatches.of(config, copies))
+        .thenCompose(batch -> produce(target, batch, call));
+  }
+
+  private CompletableFuture<Ok> produce(
+      TopicPartition target, RecordBatch batch, CallContext call) {
     AtomicPart part =
         AtomicPart.newBuilder()
             .setTopic(target.getTopic())
             .setPartition(target.getPartition())
-            .setBatch(RecordBatch.newBuilder().setRecords(batch))
+            .setBatch(batch)
             .build();
     CallRights eachTry =
         broker

@@ -37,7 +37,9 @@ import dev.almadia.v1.RedriveRequest;
 import dev.almadia.v1.ResetOffsetsRequest;
 import dev.almadia.v1.SettleAction;
 import dev.almadia.v1.Topic;
+import dev.almadia.v1.TopicCompression;
 import dev.almadia.v1.TrimPartitionRequest;
+import dev.almadia.v1.UpdateTopicRequest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,6 +53,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("integration")
 class LettersTest {
@@ -432,6 +436,29 @@ class LettersTest {
     assertThat(QueueCalls.values(queue.take(20))).isEqualTo(values);
     assertThat(queue.poll().getRecordsList()).isEmpty();
     assertThat(offsets(queue)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"TOPIC_COMPRESSION_GZIP", "TOPIC_COMPRESSION_LZ4", "TOPIC_COMPRESSION_ZSTD"})
+  void lettersAndCopiesHaveTheCodecThatTheirTopicDemands(TopicCompression compression) {
+    String name = compression.name();
+    QueueCalls queue = queue(name, 1);
+    queue.produce(0, "a", "b");
+    for (String topic : List.of(name, name + ".dead")) {
+      var update = UpdateTopicRequest.newBuilder();
+      update.getTopicBuilder().setTopic(topic).getConfigBuilder().setCompression(compression);
+      update.getUpdateMaskBuilder().addPaths("config.compression");
+      queue.topics().updateTopic(update.build());
+    }
+    cluster.awaitSettled();
+
+    kill(queue, 2);
+    await().until(() -> offsets(queue).size() == 2);
+    trim(queue, name, 2);
+
+    assertThat(redrive(queue, some(queue).setAll(true).setRepublish(true)).getRepublished())
+        .isEqualTo(2);
+    assertThat(QueueCalls.values(queue.take(2))).containsExactly("a", "b");
   }
 
   @Test
