@@ -2,13 +2,15 @@
 package dev.almadia.cli.queues;
 
 import dev.almadia.cli.common.Pacer;
-import dev.almadia.client.QueueAdmin;
+import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.Outcome;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.RedriveDeadLettersRequest;
 import dev.almadia.v1.RedriveDeadLettersResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Has the broker redrive dead letters, and counts the results. One thread. */
 final class BrokerRedrive {
@@ -30,13 +32,16 @@ final class BrokerRedrive {
     LEFT
   }
 
-  private final QueueAdmin queues;
+  private final Function<RedriveDeadLettersRequest, RedriveDeadLettersResponse> broker;
   private final RedriveDeadLettersRequest base;
   private final Tally<Result> tally;
   private String advice = "";
 
-  BrokerRedrive(QueueAdmin queues, RedriveDeadLettersRequest base, Tally<Result> tally) {
-    this.queues = queues;
+  BrokerRedrive(
+      Function<RedriveDeadLettersRequest, RedriveDeadLettersResponse> broker,
+      RedriveDeadLettersRequest base,
+      Tally<Result> tally) {
+    this.broker = broker;
     this.base = base;
     this.tally = tally;
   }
@@ -76,13 +81,26 @@ final class BrokerRedrive {
   }
 
   private RedriveDeadLettersResponse call(RedriveDeadLettersRequest.Builder request) {
-    RedriveDeadLettersResponse answer = queues.redriveDeadLetters(request.build());
+    RedriveDeadLettersResponse answer = withinQuota(request.build());
     count(Result.REOPENED, answer.getRedriven() - answer.getUnfinished());
     count(Result.UNFINISHED, answer.getUnfinished());
     count(Result.REPUBLISHED, answer.getRepublished());
     count(Result.SKIPPED, answer.getSkipped());
     count(Result.FOREIGN, answer.getForeign());
     return answer;
+  }
+
+  /** The copies of one call can use up the quota for longer than the next call may take. */
+  private RedriveDeadLettersResponse withinQuota(RedriveDeadLettersRequest request) {
+    try {
+      return broker.apply(request);
+    } catch (AlmadiaException e) {
+      if (!e.reason().equals("THROTTLED") || e.outcome() != Outcome.NOT_APPLIED) {
+        throw e;
+      }
+      Pacer.awaitUntil(System.nanoTime() + e.retryDelay().orElse(Duration.ZERO).toNanos());
+      return broker.apply(request);
+    }
   }
 
   private void countLeft(RedriveDeadLettersResponse answer) {

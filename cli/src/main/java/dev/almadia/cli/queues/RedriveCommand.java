@@ -138,7 +138,7 @@ final class RedriveCommand extends ClientCommand {
             .setConsumerGroup(consumerGroup)
             .setValidateOnly(planned.dryRun)
             .build();
-    BrokerRedrive redrive = new BrokerRedrive(admin.queues(), base, tally);
+    BrokerRedrive redrive = new BrokerRedrive(admin.queues()::redriveDeadLetters, base, tally);
     if (selected.isEmpty()) {
       redrive.all(global.timeoutOrDefault());
     } else {
