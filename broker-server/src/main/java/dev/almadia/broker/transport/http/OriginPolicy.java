@@ -94,7 +94,7 @@ final class OriginPolicy {
   private static boolean isPrometheus(Request request) {
     return !request.token("x-prometheus-scrape-timeout-seconds").isEmpty()
         && !request.token("accept-encoding").contains("deflate")
-        && request.token("range").isEmpty();
+        && !request.hasHeader("range");
   }
 
   private void requireKnown(String host, boolean isTls) {

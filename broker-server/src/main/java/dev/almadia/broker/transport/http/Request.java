@@ -78,6 +78,10 @@ final class Request {
     return isHttp11() && HttpUtil.isKeepAlive(head);
   }
 
+  boolean hasHeader(String name) {
+    return head.headers().contains(name);
+  }
+
   /** A header's values, joined by commas; empty if it is absent. */
   String header(String name) {
     return String.join(",", head.headers().getAll(name));

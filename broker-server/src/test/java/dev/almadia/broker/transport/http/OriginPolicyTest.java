@@ -84,6 +84,7 @@ class OriginPolicyTest {
               port.call("GET /metrics", "", unknown),
               port.call("GET /metrics/", "", unknown, "accept-encoding: gzip"),
               port.call("GET /metrics", "", unknown, SCRAPE, "accept-encoding: gzip, deflate"),
+              port.call("GET /metrics", "", unknown, SCRAPE, "accept-encoding: identity", "range:"),
               port.call(
                   "GET /metrics",
                   "",
