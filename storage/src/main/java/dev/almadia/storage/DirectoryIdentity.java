@@ -21,8 +21,8 @@ import java.util.zip.CRC32C;
  * @param clusterId empty until known
  * @param formedWith brokers that this one formed its cluster with and their incarnations, itself
  *     included; empty if it has not, or joined one that was there
- * @param ready whether the store in it was completely made. If so, a missing store is damage, and
- *     never a reason to make a new one (bug class 41)
+ * @param ready whether the store in it was completely created. If so, a missing store is damage: a
+ *     new one would have forgotten this broker's terms and votes
  * @param securedRevision see {@link DataDirectory#securedRevision}
  */
 record DirectoryIdentity(

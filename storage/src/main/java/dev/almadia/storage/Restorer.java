@@ -178,8 +178,8 @@ final class Restorer {
   }
 
   /**
-   * Finds the rows of groups that meta does not know: their term and vote are lost (bug class 41).
-   * It seeks only between the known groups, because a seek reads the entry at which it stops.
+   * Finds the rows of groups that meta does not know: their term and vote are lost. It seeks only
+   * between the known groups, because a seek reads the entry at which it stops.
    */
   private void findOrphans(ColumnFamilyHandle family, String name, Iterable<Long> known) {
     byte[] from = Keys.entry(0, 0);
@@ -229,7 +229,7 @@ final class Restorer {
     return states;
   }
 
-  /** Why the others cannot be used. */
+  /** The faults of the groups that cannot be used. */
   Map<Long, GroupFault> faults() {
     return faults;
   }

@@ -165,7 +165,10 @@ final class RoundBatch {
     changed.put(groupId, state);
   }
 
-  /** Creates a replica. After a tombstone it must be of a later life (bug class 19). */
+  /**
+   * Creates a replica. After a tombstone it must be of a later life, because the destroyed
+   * replica's votes and entries are gone.
+   */
   private GroupState create(long groupId, @Nullable GroupState former, NewReplica replica) {
     if (former != null) {
       revives = true;
@@ -309,7 +312,10 @@ final class RoundBatch {
     return state.withMeta(state.meta().withHardState(write.hardState()));
   }
 
-  /** Deletes a log's end. It reads the last index once, before the first delete (bug class 36). */
+  /**
+   * Deletes a log's end. It reads the last index once, so that its own deletes cannot move the
+   * bound and leave entries behind.
+   */
   private GroupState truncate(GroupWrite write, GroupState state) {
     long fromIndex = write.truncateFrom();
     long lastIndex = state.lastIndex();
@@ -418,7 +424,7 @@ final class RoundBatch {
     }
   }
 
-  /** The round as bytes; once, after it was filled. */
+  /** Returns the round as bytes. Call it once, after the batch is filled. */
   ByteBuffer seal() {
     return record.seal();
   }

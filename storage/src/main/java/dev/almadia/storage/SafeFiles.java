@@ -27,9 +27,9 @@ final class SafeFiles {
   private SafeFiles() {}
 
   /**
-   * Replaces a file: temporary file, sync, rename, sync of the directory. Without the first sync
-   * the rename may reach the disk before the content (bug class 39), without the last it may not be
-   * there at all after a crash.
+   * Replaces a file: writes a temporary file, syncs it, renames it, and syncs the directory.
+   * Without the first sync, the rename may reach the disk before the content. Without the last, a
+   * crash may undo the rename.
    */
   static void replace(Path file, byte[] content, CrashPoints points) throws IOException {
     replace(file, ByteBuffer.wrap(content), points);

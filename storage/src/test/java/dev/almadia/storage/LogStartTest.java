@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDBException;
 
-/** A log that is cut at its start, and one that starts anew elsewhere. */
+/** Tests logs that are trimmed at their start, and logs that are reset to a new start. */
 @Tag("integration")
 class LogStartTest {
   private static final GroupConfig OTHERS = GroupConfig.ofVoters(List.of(1, 4, 5));
@@ -182,7 +182,10 @@ class LogStartTest {
     assertThatThrownBy(() -> store.write(synced(write))).isInstanceOf(IllegalStateException.class);
   }
 
-  /** Its only round is one batch, so this is every place where a crash can leave it (bug 35). */
+  /**
+   * A reset is one journal record, so tearing that record covers every state that a crash can
+   * leave.
+   */
   @Test
   void aResetThatWasTornIsThereAsAWholeOrNotAtAll() {
     String before = PlainLogs.fingerprintOf(store);

@@ -35,8 +35,8 @@ import java.util.TreeMap;
  * <p>Replicas found in the store run at once, because they need no metadata to vote or catch up.
  * New replicas are created only when the metadata is replayed as far as before the restart and
  * names this broker's current disk. During the replay, a topic may appear that was deleted later,
- * and no new Raft group may replace its tombstones (D4). A replica may also appear that was lost
- * with an earlier disk and must never vote again (bug class 19).
+ * and no new Raft group may replace its tombstones. A replica may also appear that was lost with an
+ * earlier disk and must never vote again.
  *
  * <p>If a Raft group's id was assigned and the metadata no longer has it, the Raft group was
  * deleted. Ids are never reused, so this holds for every image, even during a replay.
@@ -233,8 +233,8 @@ final class PartitionManager implements MetadataListener {
         damaged.remove(raftGroupId);
         present = 0;
       }
-      // Another one than the one that is here: that one has left its Raft group, or never counts
-      // again.
+      // The metadata no longer names the local replica. That replica has left its Raft group, or
+      // will never count again.
       if (present != 0 && present != DAMAGED && present != wanted && caughtUp) {
         destroy(raftGroupId);
         present = 0;

@@ -8,10 +8,10 @@ import java.util.function.IntToLongFunction;
  * leader's own term and durable on a quorum (on both quorums while joint). This also commits all
  * earlier entries.
  *
- * <p>The leader counts like any voter, by its durable index. A single voter waits for its own sync
- * (bug class 40). A leader of three may commit an entry that only its two followers have on disk.
- * The term check is Raft 5.4.2: an entry of an earlier term may be on a quorum and still be
- * replaced by a candidate with a later last term (figure 8, bug class 5).
+ * <p>The leader counts like any voter, by its durable index. A single voter waits for its own sync.
+ * A leader of three may commit an entry that only its two followers have on disk. The term check is
+ * Raft 5.4.2: an entry of an earlier term may be on a quorum and still be replaced by a candidate
+ * with a later last term (figure 8).
  */
 final class CommitRule {
   private final RaftState state;

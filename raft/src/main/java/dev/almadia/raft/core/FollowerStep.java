@@ -65,9 +65,9 @@ final class FollowerStep {
       }
       takeEntries(request);
     }
-    // A request that ends at or before the commit index is late: all of it was compared before
-    // (committed entries are the same everywhere), so it proves the commit index and nothing
-    // behind, where this log may still hold what another leader sent (bug class 6).
+    // A request that ends at or before the commit index is late. Committed entries are the same
+    // everywhere, so the follower acknowledges up to its commit index. It acknowledges no later
+    // entry, because that may come from another leader.
     long matchIndex = Math.max(verified, commitBefore);
     state.verifiedIndex = Math.max(state.verifiedIndex, matchIndex);
     adoptCommit(request.commitIndex());
@@ -124,8 +124,8 @@ final class FollowerStep {
   /**
    * Handles a leader whose log starts after this follower's known position. If this log has the
    * leader's entry at that start, the follower keeps its log and its newer configuration. A start
-   * at or below the own commit index is stale (bug class 33). Otherwise the log is wiped: its
-   * uncommitted entries differ, and the leader has trimmed the committed ones.
+   * at or below the own commit index is stale. Otherwise the log is wiped: its uncommitted entries
+   * differ, and the leader has trimmed the committed ones.
    */
   void onResetLog(ResetLog message) {
     hearLeader(message.from());
@@ -213,7 +213,7 @@ final class FollowerStep {
   /**
    * Whether this log has the request's previous entry. Below the commit index no comparison is
    * needed, because the leader has every committed entry. The record offset must match too.
-   * Otherwise the logs have diverged, and no later entry can be trusted (bug class 32).
+   * Otherwise the logs have diverged, and no later entry can be trusted.
    */
   private boolean fits(AppendRequest request) {
     EntryId prev = request.prev();
@@ -235,7 +235,7 @@ final class FollowerStep {
   /**
    * Skips entries that the log already has, and truncates only at a conflicting entry. A late or
    * duplicate request must never shorten the log: entries beyond it may be acknowledged and
-   * committed (bug class 7).
+   * committed.
    */
   private void takeEntries(AppendRequest request) {
     long commitIndex = state.log.commitIndex();
@@ -269,7 +269,10 @@ final class FollowerStep {
     }
   }
 
-  /** Same term and index mean the same entry; if its offset differs, the past differs. */
+  /**
+   * Checks the offset of a known entry. With the same term and index, another offset means that the
+   * logs have diverged.
+   */
   private void checkSameOffset(Entry entry) {
     Invariant.check(
         !state.log.isInMemory(entry.index())

@@ -41,7 +41,9 @@ final class LeaderStep {
     replication.sendToAll();
   }
 
-  /** Everything periodic hangs on the heartbeat, so that most ticks of an idle group do nothing. */
+  /**
+   * Runs the periodic work only when a heartbeat is due, so most ticks of an idle group do nothing.
+   */
   void tick() {
     LeaderState leader = state.leader();
     state.ticksSinceHeartbeat++;
@@ -56,9 +58,8 @@ final class LeaderStep {
       return;
     }
     state.ticksSinceHeartbeat = 0;
-    // Check-quorum. A leader without a quorum can commit nothing; were it to go on beating, it
-    // would keep those loyal who hear it, and the side that has a quorum could not elect (bug
-    // class 22).
+    // Check-quorum: a leader without a quorum steps down, because it can commit nothing. Its
+    // heartbeats would keep the followers that hear it from voting for another leader.
     if (!state.quorum.isQuorum(isHeard)) {
       roles.becomeFollower(0);
       return;
@@ -167,12 +168,13 @@ final class LeaderStep {
     peer.readRoundAcked(Math.min(response.readRound(), leader.reads.round()));
     releaseReads(leader);
     if (response.verifiedIndex() > peer.matchIndex()) {
-      // Acknowledgements were lost; this one is as good: verified with this leader and durable.
+      // Acknowledgements were lost. This index replaces them, because it is also verified with this
+      // leader and durable.
       onAcknowledged(peer, response.verifiedIndex());
       return;
     }
-    // Nothing is on the way, yet the follower has not verified what was sent: all of it was lost
-    // (bug class 30), or it restarted, or it lost its tail (B16). Only a probe can tell.
+    // Nothing is in flight, yet the follower has not verified what was sent. The requests were
+    // lost, or the follower restarted or lost its tail. Only a probe can tell which.
     if (peer.state() == ReplicaProgress.State.REPLICATE
         && peer.window().isEmpty()
         && response.verifiedIndex() < peer.nextIndex() - 1) {
@@ -181,7 +183,7 @@ final class LeaderStep {
     replication.sendTo(peer);
   }
 
-  /** The connection closed: what was on the way is lost, and more would be too. */
+  /** Returns to probing, because the closed connection has lost the requests in flight. */
   void onPeerUnreachable(int brokerId) {
     for (ReplicaProgress peer : state.leader().peers) {
       if (ReplicaId.broker(peer.replicaId()) == brokerId) {
@@ -191,7 +193,7 @@ final class LeaderStep {
     }
   }
 
-  /** The broker is back: it hears of the leader at once, before it would seek an election. */
+  /** Sends a heartbeat to a broker that is back, before its replica starts an election. */
   void onPeerReachable(int brokerId) {
     LeaderState leader = state.leader();
     for (ReplicaProgress peer : leader.peers) {
@@ -372,7 +374,10 @@ final class LeaderStep {
     }
   }
 
-  /** A leader without a vote hands over as soon as that is settled; see {@link MemberStep}. */
+  /**
+   * Transfers leadership once a committed configuration has taken this leader's vote; see {@link
+   * MemberStep}.
+   */
   private void maybeResign(LeaderState leader) {
     if (leader.transferTarget == 0 && members.isOutside()) {
       int successor = members.successor();
@@ -392,7 +397,7 @@ final class LeaderStep {
     }
   }
 
-  /** Carries no commit index beyond what the follower is known to have of this leader. */
+  /** Sends a heartbeat whose commit index is at most the follower's match index. */
   private void sendHeartbeat(LeaderState leader, ReplicaProgress peer) {
     long commitIndex = Math.min(peer.matchIndex(), state.log.commitIndex());
     state.out.sendNow.add(
@@ -433,12 +438,12 @@ final class LeaderStep {
       EntryDraft draft = drafts.get(i);
       Invariant.check(
           draft.nextOffset() >= offset, "offset falls from {} to {}", offset, draft.nextOffset());
-      // A configuration takes effect when appended; nothing here would make it.
+      // A configuration must take effect when it is appended, so only MemberStep may append one.
       Invariant.check(draft.kind() != EntryKind.CONFIG, "a configuration as plain proposal");
       Invariant.check(draft.kind() != EntryKind.LOG_START, "a log start as plain proposal");
-      // Readers skip it: an offset in it would be one that nobody ever gets.
+      // Readers skip a control entry, so they would never get an offset that it takes.
       Invariant.check(
-          // One that needs room stands for records elsewhere, as in a restore.
+          // A control entry that needs room stands for records elsewhere, as in a restore.
           draft.kind() != EntryKind.CONTROL || draft.needsRoom() || draft.nextOffset() == offset,
           "a control entry takes the offsets from {} to {}",
           offset,

@@ -12,8 +12,7 @@ import java.util.function.IntPredicate;
  * ConfigChanger} picks each step and explains why it is safe.
  *
  * <p>A leader that is not a voter in its own configuration keeps leading until that configuration
- * is committed, and counts only the voters (bug classes 14 and 15). It then transfers leadership
- * and stops sending.
+ * is committed, and counts only the voters. It then transfers leadership and stops sending.
  */
 final class MemberStep {
   private final RaftState state;
@@ -27,11 +26,11 @@ final class MemberStep {
   }
 
   /**
-   * Appends the next configuration if there is one, and returns whether it did. Only with an entry
-   * of the own term committed: else two leaders could have different configurations, both
-   * uncommitted, whose quorums do not meet (bug class 12). The same rule leaves a joint
-   * configuration only after its entry is committed, also if it was found in the log (bug class
-   * 13).
+   * Appends the next configuration if there is one, and returns whether it did. The leader must
+   * first commit an entry of its own term. Otherwise two leaders could have different uncommitted
+   * configurations whose quorums do not intersect. That commit also covers a joint configuration
+   * that the leader found in its log, so the leader never leaves such a configuration before it is
+   * committed.
    */
   boolean maybeChange() {
     MemberTarget target = state.target;

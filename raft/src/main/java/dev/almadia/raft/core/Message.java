@@ -39,7 +39,7 @@ public sealed interface Message {
   long term();
 
   /**
-   * Would you vote for me? Changes nothing at the receiver.
+   * Asks whether the receiver would vote for the sender. It changes nothing at the receiver.
    *
    * @param last the sender's last entry
    * @param transfer the leader asked for the election: stickiness does not apply
@@ -60,7 +60,10 @@ public sealed interface Message {
     }
   }
 
-  /** Vote for me. Sent only when the sender's own vote is durable (bug class 2). */
+  /**
+   * Asks for a vote. The sender's own vote must be durable first, or it could vote again in this
+   * term after a crash.
+   */
   record VoteRequest(int from, int to, long term, EntryId last, boolean transfer)
       implements Message {
     @Override
@@ -69,7 +72,10 @@ public sealed interface Message {
     }
   }
 
-  /** Answer to {@link VoteRequest}. Sent only when the vote is durable (bug class 1). */
+  /**
+   * Answers a {@link VoteRequest}. A grant must be durable first, or the voter could vote again in
+   * this term after a crash.
+   */
   record VoteResponse(int from, int to, long term, boolean granted) implements Message {
     @Override
     public Kind kind() {
@@ -107,8 +113,8 @@ public sealed interface Message {
    * Answer to {@link AppendRequest}.
    *
    * @param success the entries fit
-   * @param matchIndex if success: everything up to here is as this leader sent it, and durable;
-   *     never beyond what the request verified (bug class 6)
+   * @param matchIndex if success: the entries up to here match the leader's and are durable. Later
+   *     entries are not verified, so they must not count for a commit
    * @param rejectedIndex if not: index of the request's {@code prev}
    * @param hint if not: where the follower's log may agree; the next probe goes at or below it
    * @param isFull the follower's disk has no room for records: it took what comes before the first
@@ -192,12 +198,12 @@ public sealed interface Message {
       this(from, to, term, start, config, configIndex, checkpoint, null);
     }
 
-    /** The same with only the name of the state. */
+    /** Returns a copy that has only the name of the state. */
     public ResetLog naming(StateName name) {
       return new ResetLog(from, to, term, start, config, configIndex, null, name);
     }
 
-    /** The same with the state of the sender's machine. */
+    /** Returns a copy that has the state of the sender's state machine. */
     public ResetLog with(Checkpoint added) {
       return new ResetLog(from, to, term, start, config, configIndex, added);
     }

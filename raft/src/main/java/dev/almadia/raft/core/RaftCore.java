@@ -95,8 +95,8 @@ public final class RaftCore {
   }
 
   /**
-   * Sets who has all that the owner's state keeps outside of the log. No change of voters relies on
-   * another replica.
+   * Sets the test for whether a replica has all of the owner's state outside the log. A change of
+   * voters relies only on replicas that pass it.
    */
   public void setCompleteness(IntPredicate isComplete) {
     state.isComplete = isComplete;
@@ -107,7 +107,7 @@ public final class RaftCore {
     steady.forget();
     state.disks.ofBroker = ofBroker;
     if (state.disks.hidesFrom(state.leaderId)) {
-      // The fast path would repeat it.
+      // The fast path would otherwise repeat the last heartbeat response.
       state.lastHeartbeatResponse = null;
     }
   }
@@ -229,13 +229,13 @@ public final class RaftCore {
   /** Moves all pending effects into the (cleared) buffer. */
   public void drainTo(Effects out) {
     steady.forget();
-    // Before the new commit index is given out: what it newly covers stays readable with
-    // entryInMemory until the next call.
+    // This runs before the new commit index is reported, so that newly committed entries stay
+    // readable with entryInMemory until the next drain.
     state.log.release(drainedCommitIndex, state.config.tailBytesMax());
     if (state.out.reset != null) {
       out.reset = state.out.reset;
       state.out.reset = null;
-      // What is up to there was never here, or is gone: there is nothing to apply.
+      // The log has no entries up to the reset's start, so the owner has nothing to apply.
       drainedCommitIndex = out.reset.start().index();
     }
     if (isLogStartDue()) {
@@ -309,7 +309,10 @@ public final class RaftCore {
     return state.leaderId;
   }
 
-  /** Leader, and an entry of its own term is committed: only then may it serve (bug class 11). */
+  /**
+   * Whether this replica leads and has committed an entry of its own term. Only then may it serve,
+   * because its commit index may miss acknowledged writes until then.
+   */
   public boolean isConfirmedLeader() {
     return state.isConfirmedLeader();
   }
@@ -550,8 +553,8 @@ public final class RaftCore {
 
   private void onCampaign() {
     if (state.role != Role.LEADER && state.mayCampaign() && !state.disks.hasBetter()) {
-      // The other replicas of a new group may be made a moment later than this one, and what is
-      // sent to them before is lost: so it asks again, before they would ask for themselves.
+      // The other replicas of a new group may be created a moment later, and miss the first
+      // requests. This replica therefore retries quickly, before they campaign themselves.
       state.quickCampaigns = QUICK_CAMPAIGNS_OF_A_NEW_GROUP;
       candidateStep.startPreVote();
     }

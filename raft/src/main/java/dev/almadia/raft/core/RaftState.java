@@ -29,7 +29,7 @@ final class RaftState {
   /** The newest committed configuration and all later ones. */
   private final ConfigHistory configs;
 
-  /** The active configuration: the newest in the log, committed or not (bug class 16). */
+  /** The active configuration: the newest in the log, committed or not. */
   GroupConfig members;
 
   /** Trims that are in the log but not carried out yet. */
@@ -97,7 +97,7 @@ final class RaftState {
   /** The owner's disk has no room for records. */
   boolean isFull;
 
-  /** What follows from the state of the brokers' disks. */
+  /** Decides how the state of the brokers' disks affects leadership. */
   final DiskRules disks = new DiskRules(this);
 
   /** The last heartbeat response, reused while its content is unchanged; null if none. */
@@ -130,7 +130,8 @@ final class RaftState {
     quorum = new QuorumMath(members);
     term = restored.hardState().term();
     votedFor = restored.hardState().votedFor();
-    // Bug class 41: a lost hard state must not be taken for a new group's.
+    // A log with a later term shows that the hard state was lost. The replica must not start its
+    // terms over, because it could vote twice in one term.
     Invariant.check(log.lastTerm() <= term, "log has term {}, hard state {}", log.lastTerm(), term);
     role = restingRole();
   }
@@ -221,7 +222,10 @@ final class RaftState {
     isHardStateChanged = true;
   }
 
-  /** Votes; within a term a vote is never taken back, not even on step-down (bug class 3). */
+  /**
+   * Records a vote. It stays for the whole term, even after a step-down, so that the replica cannot
+   * vote for two candidates.
+   */
   void voteFor(int candidate) {
     Invariant.check(
         votedFor == 0 || votedFor == candidate, "vote for {} after {}", candidate, votedFor);

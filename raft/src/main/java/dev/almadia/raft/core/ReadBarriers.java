@@ -10,9 +10,8 @@ import java.util.List;
  * <p>A read takes the current commit index and waits for a heartbeat round that starts after it.
  * Once a quorum echoes that round, no other leader can have been elected before the read arrived.
  * The index therefore covers every write acknowledged earlier. Rounds are confirmed in order, so
- * reads are released in order (bug class 24). Reads also wait until the leader has committed an
- * entry of its own term: until then, its commit index may miss writes that the previous leader
- * acknowledged (B8).
+ * reads are released in order. Reads also wait until the leader has committed an entry of its own
+ * term: until then, its commit index may miss writes that the previous leader acknowledged.
  *
  * <p><b>During a membership change</b>, echoes are counted in the configuration that is active when
  * they are counted, even an uncommitted one. Suppose that a leader of a later term was elected
@@ -22,7 +21,7 @@ import java.util.List;
  * intersection is already in the later term, so it does not echo.
  */
 final class ReadBarriers {
-  /** More readers than that are refused; a shard's mailbox is smaller. */
+  /** Further reads are refused. A shard's mailbox holds fewer than this. */
   private static final int READS_MAX = 65_536;
 
   private record Waiting(long requestId, long index, long round) {}
@@ -73,7 +72,7 @@ final class ReadBarriers {
     return opens;
   }
 
-  /** The heartbeats made so far are out: what was asked afterwards needs a new round. */
+  /** Records that the heartbeats have left, so a later read needs a new round. */
   void heartbeatsLeft() {
     roundLeaves = false;
   }
@@ -88,7 +87,7 @@ final class ReadBarriers {
     }
   }
 
-  /** Leadership is lost: nothing waiting can be answered. */
+  /** Fails all waiting reads, because this replica no longer leads. */
   void failAll(List<Long> failed) {
     failed.addAll(unconfirmed);
     for (Waiting read : waiting) {

@@ -180,8 +180,8 @@ final class ReplicaProgress {
 
   /**
    * Starts probing after {@code prevIndex}. That index is below matchIndex only if the follower
-   * lost acknowledged entries (an unsynced tail and a power cut; B16). The leader must then lower
-   * matchIndex, or it would probe the same index forever.
+   * lost acknowledged entries, as when a power cut takes an unsynced tail. The leader must then
+   * lower matchIndex, or it would probe the same index forever.
    */
   void probeAfter(long prevIndex) {
     state = State.PROBE;
@@ -221,7 +221,10 @@ final class ReplicaProgress {
     return nowTick - probeTick >= heartbeatTicks;
   }
 
-  /** Only the first probe of a place carries entries; a slow follower must not get them again. */
+  /**
+   * Only the first probe at an index carries entries, so that a slow follower does not get them
+   * again.
+   */
   boolean isFirstProbe() {
     return !probeRepeated;
   }
@@ -239,7 +242,10 @@ final class ReplicaProgress {
     nextIndex = lastIndex + 1;
   }
 
-  /** Everything on the way seems lost: nothing was answered for a while (bug class 30). */
+  /**
+   * Whether the requests in flight seem lost, because the follower has made no progress for a
+   * while. Lost requests would otherwise fill the window forever.
+   */
   boolean isStuck(long nowTick, int afterTicks) {
     return state == State.REPLICATE && !window.isEmpty() && nowTick - progressTick >= afterTicks;
   }

@@ -44,7 +44,7 @@ final class Roles {
     if (leader != null) {
       leader.reads.failAll(state.out.readsFailed);
       state.leading = null;
-      // Its timer did not run while it led.
+      // The election timer did not run while this replica led.
       state.silentTicks = 0;
       state.drawCampaignTimeout();
     }
@@ -53,15 +53,15 @@ final class Roles {
     state.votes.clear();
   }
 
-  /** A follower's configuration changed; it may have become a voter, or be none any more. */
+  /** Updates a follower's role after a new configuration, which may give or take its vote. */
   void followConfig() {
     setRole(state.restingRole());
   }
 
   /**
-   * Asks whether the others would vote. Touches neither term nor vote, and a voter that answers
-   * touches nothing at all, its election timer included: else two of an even number of voters can
-   * keep each other from ever campaigning (bug class 21).
+   * Asks whether the others would vote, and changes neither term nor vote. A voter that answers
+   * does not even reset its election timer. Otherwise, with an even number of voters, two of them
+   * could keep each other from ever campaigning.
    */
   void becomePreCandidate() {
     Invariant.check(state.mayCampaign(), "a learner campaigns");
@@ -76,8 +76,8 @@ final class Roles {
 
   /**
    * Campaigns in a new term. Requests are sent, and the own vote counts, only once term and vote
-   * are durable. A candidate that lost its vote in a crash would vote again in the same term (bug
-   * class 2). So the replica sends its vote to itself after the write.
+   * are durable. A candidate that lost its vote in a crash would vote again in the same term. So
+   * the replica sends its vote to itself after the write.
    */
   void becomeCandidate(boolean transfer) {
     Invariant.check(state.mayCampaign(), "a learner campaigns");
@@ -93,8 +93,9 @@ final class Roles {
   }
 
   /**
-   * Leads. The first act is an entry of the own term, because entries of earlier terms must not be
-   * committed by counting (Raft 5.4.2, bug class 5), and nothing may be served before it commits.
+   * Becomes leader and appends an entry of its own term. Entries of earlier terms must not be
+   * committed by counting replicas (Raft 5.4.2), and the leader serves nothing until its entry
+   * commits.
    */
   void becomeLeader() {
     Invariant.check(state.votedFor() == state.selfId(), "leads without its own vote");
@@ -123,7 +124,7 @@ final class Roles {
     becomeFollower(0);
     state.voteFor(state.selfId());
     state.forced = config;
-    // It may want some who are lost, and none of those whom it made voters.
+    // The old target may name lost replicas, and omit the forced voters.
     state.target = null;
     state.out.sendAfterPersist.add(
         new VoteResponse(state.selfId(), state.selfId(), state.term(), true));
@@ -149,8 +150,8 @@ final class Roles {
     state.votes.clear();
     state.silentTicks = 0;
     state.drawCampaignTimeout();
-    // Whose connection is closed does not answer. Counting that as a no ends a campaign that cannot
-    // be won any more at once, and not after a timeout.
+    // An unreachable voter does not answer, so it counts as a refusal. A campaign that cannot be
+    // won then ends at once, without a timeout.
     if (!state.lostPeers.isEmpty()) {
       forEachOtherVoter(peer -> {
         if (state.lostPeers.contains(ReplicaId.broker(peer))) {

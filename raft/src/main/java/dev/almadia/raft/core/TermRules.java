@@ -24,7 +24,7 @@ final class TermRules {
   /** Enters the message's term if it is higher; returns whether the message is to be handled. */
   boolean admit(Message message) {
     return switch (message.kind()) {
-      // Its term is the one that the sender would campaign in: nobody is there yet.
+      // A pre-vote carries the term that the sender would campaign in, so nobody enters that term.
       case PRE_VOTE_REQUEST -> true;
       case PRE_VOTE_RESPONSE -> admitPreVoteResponse((PreVoteResponse) message);
       case VOTE_REQUEST -> admitVoteRequest((VoteRequest) message);
@@ -58,7 +58,7 @@ final class TermRules {
 
   /**
    * A sticky voter does not even enter the term, so an isolated replica cannot depose a leader that
-   * the others hear (bug class 20).
+   * the others hear.
    */
   private boolean admitVoteRequest(VoteRequest request) {
     if (request.term() < state.term()) {

@@ -9,7 +9,7 @@ import dev.almadia.raft.core.Message.VoteResponse;
 /**
  * Answers candidates, in any role. The answer depends on log and term only, never on the replica's
  * own membership. Its configuration may be older than the candidate's, and a voter that takes
- * itself for a learner would leave the group without a quorum (bug class 18).
+ * itself for a learner would leave the group without a quorum.
  */
 final class VoteRules {
   private final RaftState state;
@@ -46,7 +46,7 @@ final class VoteRules {
 
   /**
    * Grants the vote unless another candidate got it in this term. A repeated request gets the same
-   * response. A grant is sent only after the write (bug class 1).
+   * response. A grant is sent only when it is durable, so that a crash cannot allow a second vote.
    */
   void onVoteRequest(VoteRequest request) {
     if (!isVoteFreeFor(request.from()) || !state.log.isUpToDate(request.last())) {

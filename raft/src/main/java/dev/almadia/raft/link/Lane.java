@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.raft.link;
 
-/** One of the two streams to a peer. Data must never delay heartbeats and votes (bug class 27). */
+/** One of the two streams to a peer. Data must never delay heartbeats and votes. */
 public enum Lane {
-  /** Votes, heartbeats, all answers, leaderships. */
+  /** This lane carries votes, heartbeats, all responses and announcements of leaders. */
   CONTROL,
   /** This lane carries append requests. */
   DATA

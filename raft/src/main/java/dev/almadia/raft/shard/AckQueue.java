@@ -7,10 +7,9 @@ import java.util.ArrayDeque;
 /**
  * Holds appended proposals in index order until they are committed. Shard thread only.
  *
- * <p>An entry's term decides nothing here (bug class 8). A proposal succeeds only if this replica
- * sees its index committed while it still leads the term in which it appended. The others fail when
- * that leadership ends, because another leader's entry may be committed at their index: (5, 10)
- * appended here, (6, 10) committed elsewhere.
+ * <p>A proposal succeeds only if this replica sees its index committed while it still leads the
+ * term in which it appended. The others fail when that leadership ends, because another leader's
+ * entry may be committed at their index: (5, 10) appended here, (6, 10) committed elsewhere.
  */
 final class AckQueue {
   /**
@@ -48,7 +47,7 @@ final class AckQueue {
     pendingBytes += ack.costBytes();
   }
 
-  /** Succeeds for all up to this index: committed under the own leadership, and applied. */
+  /** Completes the proposals up to this index, which this leader has committed and applied. */
   int complete(long upToIndex, CommitMeter meter) {
     int completed = 0;
     while (!acks.isEmpty() && acks.getFirst().index() <= upToIndex) {
@@ -83,7 +82,7 @@ final class AckQueue {
     }
   }
 
-  /** Taken from the back, told from the front. */
+  /** Collects failing proposals from the back of the queue, so that they fail in index order. */
   private final ArrayDeque<Ack> lost = new ArrayDeque<>();
 
   boolean isEmpty() {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All loads of a broker share a memory budget. A load reserves its share before it starts and
  * releases it when the shard is done with the result. A load that does not fit is refused and
- * retried later. Any number of followers may therefore lag by any distance (bug class 29).
+ * retried later. Any number of followers may therefore lag by any distance.
  */
 final class EntryLoader {
   /** The place before an entry. */
@@ -103,7 +103,7 @@ final class EntryLoader {
         loads.incrementAndGet();
         return true;
       } catch (RejectedExecutionException e) {
-        // The same as having no room: told below.
+        // A rejected read is refused below, like one that has no room.
         fits = false;
       }
     }

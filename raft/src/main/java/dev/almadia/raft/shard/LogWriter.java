@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * queue needs no bound, because each shard has at most one round in flight.
  *
  * <p>After a failure the state of the disk is unknown. The writer posts no more completions, so
- * nothing more is acknowledged, and the process stops (bug classes 1 and 37).
+ * nothing more is acknowledged, and the process stops.
  */
 public final class LogWriter implements RaftAgent {
   /** Its name as an agent. */

@@ -120,10 +120,10 @@ final class TailCache {
   }
 
   /**
-   * Any thread: consecutive entries from {@code fromIndex} to at most {@code toIndex}, at most
-   * {@code maxBytes} but at least one; empty if the first is not here. The caller answers for
-   * {@code toIndex} being committed: what is committed is never truncated, so a reader sees the
-   * same entry whenever it looks.
+   * Returns consecutive entries from {@code fromIndex} to at most {@code toIndex}: at most {@code
+   * maxBytes}, but at least one. The result is empty if the first is not cached. The caller must
+   * ensure that {@code toIndex} is committed, because a truncation may replace later entries. Any
+   * thread.
    */
   List<Entry> read(long groupId, long fromIndex, long toIndex, long maxBytes) {
     GroupTail tail = tails.get(groupId);
@@ -196,7 +196,10 @@ final class TailCache {
       return true;
     }
 
-    /** Shard thread: entries from this index on are no longer in the log (bug class 31). */
+    /**
+     * Drops the entries from this index on, so that no reader gets an entry that the log has
+     * replaced. Shard thread only.
+     */
     void truncate(long fromIndex) {
       endIndex = Math.min(endIndex, fromIndex);
       newest = null;

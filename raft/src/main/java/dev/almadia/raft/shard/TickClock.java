@@ -6,9 +6,8 @@ package dev.almadia.raft.shard;
  * Shard thread only.
  *
  * <p>After a stall (garbage collection, a suspended machine), most missed ticks are dropped.
- * Otherwise every group would campaign while its leader's messages wait unread (bug class 28).
- * After a stall of more than half an election timeout, replicas that do not lead get no ticks for
- * one timeout.
+ * Otherwise every group would campaign while its leader's messages wait unread. After a stall of
+ * more than half an election timeout, replicas that do not lead get no ticks for one timeout.
  */
 final class TickClock {
   /** Enough to make up for a short hiccup, too few to add up to a timeout. */
@@ -32,7 +31,7 @@ final class TickClock {
     heartbeatTicks = timings.heartbeatTicks();
   }
 
-  /** Ticks due now; each is told once. */
+  /** Returns the number of ticks that are due now. Each tick is counted once. */
   int due(long nowNanos) {
     if (!started) {
       started = true;
@@ -61,7 +60,7 @@ final class TickClock {
     return due;
   }
 
-  /** Whether the ticks told last included the one at which the beats of all groups leave. */
+  /** Whether the last due ticks included the one at which all groups send their heartbeats. */
   boolean isBeatDue() {
     return beatDue;
   }
@@ -89,7 +88,10 @@ final class TickClock {
     return stalls;
   }
 
-  /** The only place that subtracts times; never negative (bug class 42). */
+  /**
+   * Returns the time between two clock readings, and never a negative one. Use it instead of a
+   * subtraction, whose operands are easy to swap.
+   */
   static long elapsedNanos(long fromNanos, long toNanos) {
     return Math.max(0, toNanos - fromNanos);
   }

@@ -3,8 +3,8 @@ package dev.almadia.raft.store;
 
 /**
  * Signals a failed store operation. Any failed write is final: the process stops and writes no
- * more, because the kernel may mark a page clean after a failed fsync (bug class 37). The failed
- * write may or may not be present after the restart.
+ * more, because the kernel may mark a page clean after a failed fsync. The failed write may or may
+ * not be present after the restart.
  */
 public final class StoreException extends RuntimeException {
   private static final long serialVersionUID = 1L;

@@ -199,7 +199,10 @@ class RaftCoreTest {
     assertThat(core.hasEffects()).isFalse();
   }
 
-  /** Else its log would start further back after a crash, and so would what it shows as leader. */
+  /**
+   * Otherwise a crash would move the log's start back, and the replica would show that start as
+   * leader.
+   */
   @Test
   void aLogStartIsFoundAgainUntilItIsCarriedOut() {
     RaftCore follower = follower();
@@ -236,7 +239,10 @@ class RaftCoreTest {
     assertThat(core.role()).isEqualTo(Role.LEARNER);
   }
 
-  /** A voter whose own configuration is old must not refuse for it (bug class 18). */
+  /**
+   * A replica that takes itself for a learner must still vote, because its configuration may be
+   * outdated.
+   */
   @Test
   void learnersVote() {
     GroupConfig config = new GroupConfig(List.of(2, 3), List.of(), List.of(1));
@@ -279,7 +285,7 @@ class RaftCoreTest {
     assertThat(ticksToBeat(cluster)).as("to tick 15").isEqualTo(4);
   }
 
-  /** Else steady reads would put off the check of the quorum and all retries for ever. */
+  /** Otherwise steady reads would delay the quorum check and all retries forever. */
   @Test
   void readsDoNotPutOffTheCheckOfTheQuorum() {
     TestCluster cluster = cluster(THREE, 1000);
@@ -293,7 +299,7 @@ class RaftCoreTest {
     assertThat(cluster.checks.readsOpen()).isZero();
   }
 
-  /** Else a follower whose place is not known would get the log from its start. */
+  /** Otherwise a follower whose position is unknown would get the whole log again. */
   @Test
   void aReconnectedPeerIsProbedWhereTheProbeStood() {
     TestCluster cluster = cluster(THREE, 1 << 20);

@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 
 /**
- * One group on several virtual brokers. Nothing happens by itself: whoever holds it ticks, delivers
- * and persists. After every step the replica's invariants are checked, after every drain those of
- * the cluster.
+ * Runs one group on several virtual brokers. The test ticks, delivers and persists; nothing happens
+ * by itself. The cluster checks a replica's invariants after every step, and its own after every
+ * drain.
  */
 final class TestCluster {
   static final long GROUP = 7;
@@ -218,7 +218,7 @@ final class TestCluster {
     return asked[0];
   }
 
-  /** The disk does the oldest write; nobody knows yet. */
+  /** Makes the oldest write durable, without telling the replica. */
   boolean write(int id) {
     Node node = nodes.get(id);
     if (node == null || node.unwritten.isEmpty()) {
@@ -230,7 +230,9 @@ final class TestCluster {
     return true;
   }
 
-  /** The oldest write that is done is made known: mark first, then the messages behind it. */
+  /**
+   * Reports the oldest finished write to the replica, then sends the messages that waited for it.
+   */
   boolean complete(int id) {
     Node node = nodes.get(id);
     if (node == null || node.uncompleted.isEmpty() || !node.isUp()) {
@@ -375,7 +377,7 @@ final class TestCluster {
       node.handedOut.clear();
       node.startIndex = start.index();
       node.commitIndex = start.index();
-      // Whoever proposed them here is answered with unknown; see AckQueue.
+      // The proposers of these entries get an unknown outcome; see AckQueue.
       node.proposed.removeIf(id -> id.index() <= start.index());
       events.add(node.id + " is reset to " + start.id().term() + "/" + start.index());
     }
@@ -434,11 +436,14 @@ final class TestCluster {
     });
   }
 
-  /** What a replica thinks to be on its disk is there, and is the same (bug classes 9 and 10). */
+  /**
+   * Checks that the disk has the entry that the replica takes for durable. A late write completion
+   * must not vouch for an entry that has replaced the written one.
+   */
   private static void checkDurable(Node node) {
     long durable = node.core.durableIndex();
     EntryId id = new EntryId(node.core.state().log.termAt(durable), durable);
-    // At its start the log waits for the wipe of the one before, and so does all that it says.
+    // After a reset, the replica and its messages still wait for the wipe of the old log.
     if (durable > node.core.logStart().index() && !node.disk.holds(id)) {
       throw new AssertionError("not on disk: " + id + " of " + node.core);
     }
@@ -472,7 +477,7 @@ final class TestCluster {
     return copies > half.size() / 2;
   }
 
-  /** Beats are answered at once, so what they say must be on the disk already. */
+  /** Heartbeats are answered at once, so the index in a response must be on disk already. */
   private static void noteProof(Node node, Message message) {
     if (message.kind() == Message.Kind.HEARTBEAT_RESPONSE
         && ((Message.HeartbeatResponse) message).verifiedIndex() > node.disk.lastIndex()) {

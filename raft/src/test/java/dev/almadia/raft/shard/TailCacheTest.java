@@ -60,7 +60,7 @@ class TailCacheTest {
     assertThat(cache.read(1, 1, 10, 1000)).isEmpty();
   }
 
-  /** Bug class 31: an entry that was overwritten in the log must never be read from the cache. */
+  /** An entry that was overwritten in the log must never be read from the cache. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
   void neverDisagreesWithTheLog(long seed) {

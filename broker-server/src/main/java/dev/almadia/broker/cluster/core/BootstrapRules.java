@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * joins an existing one. Pure.
  *
  * <p>A replaced disk looks like a new one, and its broker must never vote again as its former
- * replica (bug class 19). A broker therefore forms a cluster only if every initial broker reports
- * that it has no cluster, or if one formed a cluster with exactly this disk. Each founder stores
- * the incarnations of all founders. A broker that received this broker's vote had stored its own
- * replica before it asked, so it reports that it has formed a cluster, and with whom.
+ * replica. A broker therefore forms a cluster only if every initial broker reports that it has no
+ * cluster, or if one formed a cluster with exactly this disk. Each founder stores the incarnations
+ * of all founders. A broker that received this broker's vote had stored its own replica before it
+ * asked, so it reports that it has formed a cluster, and with whom.
  */
 public final class BootstrapRules {
   public enum Step {
@@ -96,9 +96,9 @@ public final class BootstrapRules {
   }
 
   /**
-   * Holds back a verdict to begin a cluster. Founders that have all lost their disks look new to
-   * each other. Only the remaining brokers know better, and they keep calling them. One call to any
-   * founder is enough, because its answers pass it on.
+   * Holds back a verdict to form a cluster. If all founders have lost their disks, they look new to
+   * each other. Only the other brokers know that the cluster exists, and they keep calling the
+   * founders. One call to any founder is enough, because that founder passes it on in its answers.
    *
    * @param invitation the hello of such a broker; null if none has come
    * @param hasListened whether there has been time for one to come

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The target and leaving replicas of a Raft group. A replica id is a broker id and a life, which
  * counts that broker's replicas in the Raft group. A life is never reused. A broker that lost or
  * destroyed its replica returns as a new member, so it never vouches for entries that it no longer
- * has (bug class 19).
+ * has.
  *
  * @param target replica ids that the Raft group should have, in order of leader preference
  * @param leaving replica ids that may still exist; destroyed once the Raft group has removed them
@@ -77,8 +77,9 @@ record Members(
   }
 
   /**
-   * Makes a replica the one of its broker again, after {@link #lose}. It has come back with its
-   * disk, and has forgotten nothing. The life that it replaces never ran, but is not used again.
+   * Makes a replica its broker's current one again, after {@link #lose}. The replica has come back
+   * with its disk, and has forgotten nothing. The life that it replaces never ran, but is not used
+   * again.
    */
   Members takeBack(int replica) {
     int brokerId = ReplicaId.broker(replica);

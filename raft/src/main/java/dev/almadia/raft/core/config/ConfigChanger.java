@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *       But only a leader that has committed an entry of its own term t in c appends a successor. A
  *       majority of both halves then has an entry of term t and is in term t or later. An earlier
  *       leader with the other successor can neither commit (its term is too low) nor be elected
- *       again (its log is too old; bug class 12). The later leader wins.
+ *       again (its log is too old). The later leader wins.
  *   <li>Rolling back an uncommitted joint configuration also requires a commit in the leader's own
  *       term. That leader has then appended the joint entry itself. No other replica can know it to
  *       be committed without committing in a later term, so none has completed the change. A leader
@@ -46,7 +46,7 @@ public final class ConfigChanger {
    *
    * @param config in force, of a leader that has committed an entry of its own term
    * @param isCommitted whether the entry of {@code config} is committed
-   * @param target an older one than the configuration's is ignored, and one with barred replicas
+   * @param target ignored if it is older than the configuration's, or has barred replicas
    * @param isCaughtUp whether a member is heard and lacks so little that it may vote; the leader
    *     itself is
    */
@@ -72,8 +72,8 @@ public final class ConfigChanger {
     if (!missing.stream().allMatch(isCaughtUp::test)
         || 2 * target.voters().stream().filter(isCaughtUp::test).count()
             <= target.voters().size()) {
-      // Without a majority of the new voters the joint one would never be committed, and as it also
-      // needs the old ones the group would stand still.
+      // The joint configuration needs a majority of the new voters too. Without one, the group
+      // could commit nothing more.
       return null;
     }
     List<Integer> others = without(config.learners(), target.voters());
@@ -89,7 +89,7 @@ public final class ConfigChanger {
     } else if (isCommitted) {
       voters = config.voters();
     } else if (!target.voters().equals(config.voters())) {
-      // Nobody wants to go there any more, and it may be lost for good who would have to agree.
+      // Rolls back, because the target has changed and the new voters may be lost for good.
       voters = config.outgoing();
     } else {
       return null;

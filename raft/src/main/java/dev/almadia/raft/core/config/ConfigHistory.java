@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * Keeps the newest committed configuration of a log and all later ones. A truncation can remove the
- * later ones, which makes an earlier one active again (bug class 17). The newest configuration is
- * active, committed or not.
+ * later ones, which makes an earlier one active again. The newest configuration is active,
+ * committed or not.
  */
 public final class ConfigHistory {
   /**
@@ -74,9 +74,9 @@ public final class ConfigHistory {
   }
 
   /**
-   * Takes the next one.
+   * Adds the next configuration.
    *
-   * @param commitIndex what is older than the newest at or below it is forgotten
+   * @param commitIndex configurations before the newest one at or below this index are dropped
    */
   public void append(long index, GroupConfig config, long commitIndex) {
     Invariant.check(index > newest().index(), "configuration {} after {}", index, newest().index());

@@ -10,13 +10,13 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * Computes quorums over the indexes and votes of a configuration's members. A joint configuration
- * needs a majority in both halves (Raft thesis, 4.3). Learners never count (bug class 25). It
- * allocates nothing after construction. Owner thread only, because of its scratch space.
+ * needs a majority in both halves (Raft thesis, 4.3). Learners never count. It allocates nothing
+ * after construction. Owner thread only, because of its scratch space.
  */
 public final class QuorumMath {
   /** Outcome of a vote. */
   public enum VoteResult {
-    /** Open. */
+    /** The vote is not decided yet. */
     PENDING,
     /** A quorum said yes. */
     WON,
@@ -29,8 +29,8 @@ public final class QuorumMath {
   private final long[] scratch;
 
   /**
-   * The algebra of this configuration. Without voters, as in {@link GroupConfig#UNKNOWN}, nothing
-   * is reached and nothing can be won.
+   * Creates the quorum rules of a configuration. Without voters, as in {@link GroupConfig#UNKNOWN},
+   * no index is reached and no vote is won.
    */
   public QuorumMath(GroupConfig config) {
     Invariant.check(

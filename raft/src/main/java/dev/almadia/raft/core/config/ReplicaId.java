@@ -4,7 +4,7 @@ package dev.almadia.raft.core.config;
 /**
  * Identifies a replica by its broker and its life, which counts up on that broker. A replica that
  * was removed or lost its disk never returns. Its replacement on the same broker has the next life,
- * so it cannot vote twice or vouch for lost entries (bug class 19).
+ * so it cannot vote twice or vouch for lost entries.
  *
  * <p>Both parts form one number, which is opaque to the core: the broker id is in the low 16 bits
  * and the life above them. The id of the first life equals the broker id.

@@ -31,7 +31,7 @@ import java.util.List;
  * accepted term the log only grows. It is then a prefix of that leader's log, because every change
  * follows a verified entry. A completed write with the current accepted term therefore proves its
  * index durable. One with an older term proves nothing: the tail may have been replaced since, even
- * by one of equal length (bug classes 9 and 10).
+ * by one of equal length.
  *
  * <pre>
  *   write (2,5) starts: entries of term 2 up to 5
@@ -163,7 +163,7 @@ public final class RaftLog {
     return commitIndex;
   }
 
-  /** Last index that is durable here; the start as long as a reset is not. */
+  /** Last index that is durable here. Until a reset is durable, this is the log's start. */
   public long durableIndex() {
     return durableIndex;
   }

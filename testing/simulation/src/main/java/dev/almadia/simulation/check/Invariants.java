@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  * when they reach a disk, votes and acknowledgements when they are sent, and produce results when a
  * client receives them. The cost depends on the step, not on the size of the cluster.
  *
- * <p>The invariants are: one leader per term (I1), one payload per (term, index) and log matching
- * (I2), an immutable committed prefix (I3), commits and acknowledgements only for entries on a
- * majority (I4, I5), monotonic indexes and terms (I6), leader completeness (I7), dense offsets
- * (I8), and equal metadata images at equal revisions (I9).
+ * <p>The invariants are: one leader per term, one payload per (term, index), log matching, an
+ * immutable committed prefix, commits and acknowledgements only for entries on a majority,
+ * monotonic indexes and terms, leader completeness, dense offsets, and equal metadata images at
+ * equal revisions.
  */
 public final class Invariants {
   /** The last view of a Raft group that one broker process published. */

@@ -45,7 +45,7 @@ final class MemberChecks {
     }
   }
 
-  /** A replica must drop a configuration whose entry was truncated (class 17). */
+  /** A replica must drop a configuration whose entry was truncated. */
   private void checkInLog(BrokerWatch broker, GroupView view) {
     if (view.isConfigCommitted()) {
       return;
@@ -60,7 +60,7 @@ final class MemberChecks {
 
   /**
    * A leader must commit in its own term before it changes members. Two leaders in turn could
-   * otherwise make changes whose quorums do not meet (class 12).
+   * otherwise make changes whose quorums do not meet.
    */
   private void checkOwnTerm(BrokerWatch broker, GroupView view) {
     Entry committed = broker.entry(view, view.commitIndex());
@@ -72,7 +72,9 @@ final class MemberChecks {
     }
   }
 
-  /** Somebody is seen to lead for the first time: by the votes of a majority of both halves. */
+  /**
+   * Checks that a new leader has the votes of a majority, in both halves of a joint configuration.
+   */
   void elected(BrokerWatch broker, GroupLedger ledger, GroupView before, GroupView view) {
     if (!isElected(ledger, view, before.config()) && !isElected(ledger, view, view.config())) {
       violations.add(
@@ -90,7 +92,7 @@ final class MemberChecks {
   private static boolean hasVotes(GroupLedger ledger, GroupView view, List<Integer> voters) {
     int votes = 0;
     for (int voter : voters) {
-      // Nobody hears a vote for oneself.
+      // A vote for oneself is never seen on the network.
       Integer candidate =
           voter == view.selfId()
               ? Integer.valueOf(voter)
@@ -114,7 +116,8 @@ final class MemberChecks {
 
   /**
    * Replicas outside the target are destroyed next, so the Raft group must have reached this very
-   * target. With an earlier one that looks equal, a change to the one between may still come.
+   * target. An earlier, equal target is not enough: the group may still change to a target that was
+   * set between the two.
    */
   void settled(GroupLedger ledger, long targetRevision) {
     GroupConfig config = ledger.committedConfig;
@@ -135,7 +138,10 @@ final class MemberChecks {
     deleted.add(groupId);
   }
 
-  /** A second disk would vote again, and vouch for entries that it never had (class 19). */
+  /**
+   * Checks that a replica id is created on one disk only. A second disk would vote again, and vouch
+   * for entries that it never had.
+   */
   void created(GroupLedger ledger, int replicaId, String incarnation) {
     String first = ledger.disks.putIfAbsent(replicaId, incarnation);
     if (first != null && !first.equals(incarnation)) {

@@ -13,9 +13,9 @@ import java.util.TreeMap;
 
 /**
  * Checks several times a second that a leader steps down when it cannot hear a majority. Otherwise
- * its readers stay stale without bound (G4) and its followers elect no successor (bug class 22). A
- * follower must likewise give up a leader that it cannot hear, also while it sleeps. The check
- * considers network cuts and stopped processes, not delay or packet loss.
+ * its readers stay stale without bound (G4) and its followers elect no successor. A follower must
+ * likewise give up a leader that it cannot hear, also while it sleeps. The check considers network
+ * cuts and stopped processes, not delay or packet loss.
  */
 final class StepDownCheck {
   private static final long LOOK_NANOS = 250_000_000L;

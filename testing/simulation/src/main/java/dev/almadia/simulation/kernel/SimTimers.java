@@ -63,7 +63,7 @@ public final class SimTimers extends AbstractExecutorService implements Schedule
   @Override
   public ScheduledFuture<?> scheduleAtFixedRate(
       Runnable task, long initialDelay, long period, TimeUnit unit) {
-    // Nothing of the broker may rely on a fixed rate: it catches up after a pause (reliability I4).
+    // The broker must not use a fixed rate, because the missed runs come in a burst after a pause.
     throw new UnsupportedOperationException("use a fixed delay");
   }
 
