@@ -98,8 +98,8 @@ public final class BrokerHost {
               Broker.start(
                   config,
                   (failed, cause) -> end = "crashed: " + cause,
-                  new Tuning(LOG_FAMILIES, 0, Tuning.DEFAULT.segments()),
-                  DAMAGE_WAIT_MS);
+                  new StartOptions(
+                      LOG_FAMILIES, StartOptions.EMBEDDED.segments(), 0, DAMAGE_WAIT_MS));
           while (!broker.hasEnded() && !isStopping) {
             Thread.sleep(POLL_MS);
           }

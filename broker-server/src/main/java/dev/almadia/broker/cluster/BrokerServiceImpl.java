@@ -116,7 +116,8 @@ final class BrokerServiceImpl extends BrokerServiceGrpc.BrokerServiceImplBase {
                 image -> joinRequests.register(image, request.getBroker()),
                 isRepeated,
                 false,
-                (image, command, index) -> JoinRequests.responseTo(request.getBroker(), image),
+                (image, command, index) ->
+                    JoinRequests.responseTo(request.getBroker(), command, image),
                 (image, answer) -> {
                   BrokerImage known = image.brokers().get(request.getBroker().getBrokerId());
                   return known != null

@@ -12,6 +12,8 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.FormerDisk;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.peer.PeerAddresses;
@@ -57,24 +59,53 @@ final class JoinRequests {
           ClusterErrors.versionTooOld(List.of(brokerId), image.featureVersion()));
     }
     BrokerImage known = image.brokers().get(brokerId);
-    Decision<Ok> checked =
-        known == null || known.incarnation().equals(broker.getIncarnation())
-            ? Decision.ok()
-            : checkOtherDisk(image, known, broker);
-    return checked.then(ok ->
-        Decision.accept(
-            MetadataCommand.newBuilder()
-                .setTimeMs(context.wallMillis())
-                .setRegisterBroker(broker)
-                .build()));
+    if (known == null || known.incarnation().equals(broker.getIncarnation())) {
+      return Decision.accept(commandOf(broker));
+    }
+    return Features.reachesFloor(image)
+        ? checkOtherDisk(image, known, broker).then(ok -> Decision.accept(commandOf(broker)))
+        : excuse(known);
+  }
+
+  /**
+   * Below the floor, a broker on another disk shows that the registered disk will not start with a
+   * newer version. That disk stays registered, but no longer holds the raise back. The replacement
+   * follows after the raise, so it has the checks and the ways out of every other lost disk.
+   */
+  private Decision<MetadataCommand> excuse(BrokerImage known) {
+    return known.featureLevel() >= FeatureLevels.OLDEST
+        ? Decision.refuse(waitsForFloor(known.brokerId()))
+        : Decision.accept(
+            commandOf(
+                known.registration().toBuilder().setFeatureLevel(FeatureLevels.OLDEST).build()));
+  }
+
+  private static BrokerError waitsForFloor(int brokerId) {
+    return BrokerError.of(
+            ErrorReason.ERROR_REASON_BROKER_STARTING,
+            "its data directory is new, and the cluster first raises its feature level",
+            "broker_id",
+            brokerId)
+        .with(Obstacles.HINT, "start every other broker with the new version");
+  }
+
+  private MetadataCommand commandOf(BrokerRegistration broker) {
+    return MetadataCommand.newBuilder()
+        .setTimeMs(context.wallMillis())
+        .setRegisterBroker(broker)
+        .build();
   }
 
   /**
    * The response to a registration that was applied. The image may be later and name another disk,
    * whose life this one must not get.
    */
-  static RegisterBrokerResponse responseTo(BrokerRegistration broker, MetadataImage image) {
+  static RegisterBrokerResponse responseTo(
+      BrokerRegistration broker, MetadataCommand applied, MetadataImage image) {
     int brokerId = broker.getBrokerId();
+    if (!applied.getRegisterBroker().getIncarnation().equals(broker.getIncarnation())) {
+      throw new BrokerException(waitsForFloor(brokerId));
+    }
     if (image.wasGivenUp(brokerId, broker.getIncarnation())) {
       throw new BrokerException(ClusterErrors.brokerDecommissioned(brokerId));
     }
@@ -220,7 +251,7 @@ final class JoinRequests {
     try {
       peerAddresses.reached(asker, Endpoint.parse(request.getInternalEndpoint()));
     } catch (IllegalArgumentException e) {
-      // An older broker tells none.
+      // The links then use the registered address.
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.routing;
 
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.shard.GroupView;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *       visit finds that out, so a duty must expect that its term is already over.
  *   <li>An exception in one duty is an incident, and the others get their turn. The next turn
  *       visits the failed one again.
+ *   <li>No duty opens or takes a turn while the cluster is below the floor of feature levels.
  * </ul>
  *
  * @param <D> the owner's duty
@@ -72,6 +74,7 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
 
   private final Replicas replicas;
   private final BooleanSupplier isStopping;
+  private final BooleanSupplier reachesFloor;
   private final Loop loop;
   private final Owner<D> owner;
   private final ReplicaSweep sweep;
@@ -83,16 +86,23 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
 
   /** Takes no turn before it is started. */
   public LeaderDuties(BrokerContext broker, ScheduledExecutorService executor, Owner<D> owner) {
-    this(Replicas.of(broker.raft()), broker::isStopping, executor, owner);
+    this(
+        Replicas.of(broker.raft()),
+        broker::isStopping,
+        () -> Features.reachesFloor(broker.image()),
+        executor,
+        owner);
   }
 
   LeaderDuties(
       Replicas replicas,
       BooleanSupplier isStopping,
+      BooleanSupplier reachesFloor,
       ScheduledExecutorService executor,
       Owner<D> owner) {
     this.replicas = replicas;
     this.isStopping = isStopping;
+    this.reachesFloor = reachesFloor;
     this.loop = Loop.paced(NAME, executor, () -> Duration.ofMillis(owner.intervalMs()), this::turn);
     this.owner = owner;
     this.sweep = new ReplicaSweep(replicas);
@@ -110,7 +120,7 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
    * @return null if the replica does not lead, the owner opens no duty, or the broker stops
    */
   public synchronized @Nullable D find(long raftGroupId) {
-    if (isClosed) {
+    if (isClosed || !reachesFloor.getAsBoolean()) {
       return null;
     }
     unfinished.add(raftGroupId);
@@ -136,7 +146,7 @@ public final class LeaderDuties<D extends LeaderDuties.Duty> implements AutoClos
   private synchronized void turn() {
     if (isClosed || isStopping.getAsBoolean()) {
       close();
-    } else if (owner.beginTurn()) {
+    } else if (reachesFloor.getAsBoolean() && owner.beginTurn()) {
       owner.endTurn(visitAll());
     }
   }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.routing;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.raft.shard.GroupView;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -36,7 +37,10 @@ public final class MetadataDuty<S> {
     default void standBy() {}
   }
 
-  /** The part of a broker that the duty uses. The view is that of the metadata replica. */
+  /**
+   * The part of a broker that the duty uses. The view is that of the metadata replica; it is null
+   * while the cluster is below the floor.
+   */
   record Host(
       ScheduledExecutorService timers,
       Supplier<@Nullable GroupView> view,
@@ -56,7 +60,10 @@ public final class MetadataDuty<S> {
         name,
         new Host(
             broker.timers(),
-            () -> broker.raft().view(MetadataImage.METADATA_GROUP),
+            () ->
+                Features.reachesFloor(broker.image())
+                    ? broker.raft().view(MetadataImage.METADATA_GROUP)
+                    : null,
             broker::isStopping),
         pauseMs,
         owner);

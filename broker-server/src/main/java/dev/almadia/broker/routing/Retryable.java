@@ -32,8 +32,8 @@ public final class Retryable {
   }
 
   /**
-   * The error for the caller if no time is left to retry a forwarded call. A broker before 0.4.0
-   * says "not found" also when it only lags.
+   * The error for the caller if no time is left to retry a forwarded call. This broker knows the
+   * partition, so "not found" may mean that the other one lags.
    */
   static BrokerError lastAtOther(BrokerError error) {
     return isUnknownPartition(error) ? metadataBehind() : error;

@@ -5,54 +5,30 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.BrokerConfig.LogFormat;
-import dev.almadia.broker.config.Endpoint;
-import dev.almadia.broker.config.FileBudget;
 import dev.almadia.broker.config.HttpAccess;
-import dev.almadia.broker.config.KafkaConfig;
 import dev.almadia.broker.config.KnownNames;
-import dev.almadia.broker.config.Version;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.StartupException;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Metric;
-import dev.almadia.broker.metrics.MetricsPage;
-import dev.almadia.broker.routing.BrokerIdentity;
-import dev.almadia.broker.routing.Loop;
 import dev.almadia.broker.security.tls.BrokerTls;
 import dev.almadia.broker.security.tls.GrpcSecurity;
 import dev.almadia.broker.security.tls.PeerPolicy;
 import dev.almadia.broker.transport.grpc.EventLoops;
 import dev.almadia.broker.transport.grpc.GrpcLoops;
-import dev.almadia.broker.transport.grpc.GrpcServers;
-import dev.almadia.broker.transport.grpc.HealthService;
-import dev.almadia.broker.transport.http.HttpFront;
-import dev.almadia.broker.transport.http.HttpLimits;
-import dev.almadia.broker.transport.http.HttpSecurity;
-import dev.almadia.internal.v1.BrokerRegistration;
-import dev.almadia.internal.v1.KafkaListenerAddress;
 import dev.almadia.raft.store.RestoredGroup;
-import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.DataDirectory;
 import dev.almadia.storage.FullDisk;
 import dev.almadia.storage.RepairingLogStore;
-import dev.almadia.storage.SegmentDirectory;
-import dev.almadia.storage.SegmentFiles;
-import dev.almadia.storage.StoreOptions;
-import io.grpc.Server;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -83,20 +59,8 @@ public final class Broker {
   /** conf/log4j2.xml looks this up for each event. */
   private static final String LOG_FORMAT_PROPERTY = "almadia.log.format";
 
-  /** Watchers of the gRPC health service see a change within this time. */
-  private static final long HEALTH_TURN_MS = 200;
-
   /** Longer than a handshake may take, which {@link BrokerTls#reload} relies on. */
   private static final long RELOAD_SECONDS = 10;
-
-  /** Longer than the pause between two attempts of a link. */
-  private static final long LISTEN_MS = 1_500;
-
-  /** Long enough to ask the brokers of {@code join} several times, also in a cold JVM. */
-  private static final long LISTEN_TO_JOIN_MS = 5_000;
-
-  /** How long a process with a damaged directory waits for brokers that may be starting too. */
-  private static final long DAMAGE_WAIT_MS = 30_000;
 
   private final BrokerConfig config;
   private final FatalHandler fatalHandler;
@@ -107,8 +71,7 @@ public final class Broker {
   private final RepairingLogStore store;
   private final RunningBroker running;
   private final BrokerServices services;
-  private final HealthService health;
-  private final GrpcSecurity grpcSecurity;
+  private final BrokerPorts ports;
   private final GrpcLoops peerLoops;
   private final GrpcLoops clientLoops;
 
@@ -124,105 +87,43 @@ public final class Broker {
   // Set once, by the timer thread, before the thread that ends the broker begins.
   private volatile boolean beginsAnew;
   private volatile boolean setsAside;
-  private @Nullable Server publicServer;
-  private @Nullable Server internalServer;
-  private @Nullable HttpFront http;
-  private KafkaModule.@Nullable Port kafka;
 
   private Broker(
       BrokerConfig config,
       FatalHandler fatalHandler,
-      DataDirectory directory,
-      RepairingLogStore store,
-      SegmentFiles segments,
+      BrokerData data,
       BrokerTls tls,
-      Tuning tuning) {
+      StartOptions options) {
     this.config = config;
     this.fatalHandler = fatalHandler;
-    this.directory = directory;
-    this.store = store;
+    this.directory = data.directory();
+    this.store = data.store();
     BrokerMeters.registerProcess(meters);
     BrokerMeters.register(meters, store.counters());
     Metric.INCIDENTS.read(meters, defects, Defects::count);
     Defects.Scope scope = defects.attach();
     try (scope) {
-      grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
+      GrpcSecurity grpcSecurity = new GrpcSecurity(tls, this::peerPolicy, meters);
       peerLoops =
           new GrpcLoops("almadia-" + config.brokerId() + "-peers", EventLoops.countPerPort());
       clientLoops =
           new GrpcLoops("almadia-" + config.brokerId() + "-clients", EventLoops.countPerPort());
+      SystemPlatform.Loops loops = new SystemPlatform.Loops(peerLoops, clientLoops);
       SystemPlatform platform =
-          new SystemPlatform(
-              config,
-              meters,
-              grpcSecurity,
-              new SystemPlatform.Loops(peerLoops, clientLoops),
-              tuning,
-              this::onFatal);
+          new SystemPlatform(config, meters, grpcSecurity, loops, options, this::onFatal);
       running =
           new RunningBroker(
               config,
-              new RunningBroker.Base(identity(directory), store, segments, meters, platform),
+              new RunningBroker.Base(
+                  new DirectoryIdentity(directory), store, data.segments(), meters, platform),
               this::onFatal,
               new RunningBroker.Restarts(this::restartEmpty, this::restart));
       store.counters().setSyncListener(running.measurements().latencies().logSync()::record);
       services = new BrokerServices(config, running);
-      health = new HealthService(services.forClients(), () -> running.isReady() && isDiskUsable());
+      ports =
+          new BrokerPorts(
+              config, running, services, new BrokerPorts.Transport(grpcSecurity, loops, meters));
     }
-  }
-
-  static BrokerIdentity identity(DataDirectory directory) {
-    return new BrokerIdentity() {
-      @Override
-      public String incarnation() {
-        return directory.incarnation().toString();
-      }
-
-      @Override
-      public String clusterId() {
-        return directory.clusterId();
-      }
-
-      @Override
-      public void setClusterId(String clusterId) {
-        directory.setClusterId(clusterId);
-      }
-
-      @Override
-      public SortedMap<Integer, String> formedWith() {
-        return directory.formedWith();
-      }
-
-      @Override
-      public void setFormedWith(SortedMap<Integer, String> incarnations) {
-        directory.setFormedWith(incarnations);
-      }
-
-      @Override
-      public long securedRevision() {
-        return directory.securedRevision();
-      }
-
-      @Override
-      public void setSecuredRevision(long revision) {
-        directory.setSecuredRevision(revision);
-      }
-
-      @Override
-      public byte @Nullable [] note(String name) {
-        return directory.note(name);
-      }
-
-      @Override
-      public void keepNote(String name, byte[] content) {
-        directory.keepNote(name, content);
-      }
-
-      @Override
-      public void setAside(String name, byte[] content) {
-        directory.keepReplaced(name, content);
-      }
-    };
   }
 
   /**
@@ -234,57 +135,26 @@ public final class Broker {
   public static Broker start(BrokerConfig config) throws StartupException {
     configureLogging(config.logFormat());
     return start(
-        config,
-        FatalHandler.haltProcess(),
-        Tuning.DEFAULT.withListenMs(config.join().isEmpty() ? LISTEN_MS : LISTEN_TO_JOIN_MS),
-        DAMAGE_WAIT_MS);
+        config, FatalHandler.haltProcess(), StartOptions.ofProcess(!config.join().isEmpty()));
   }
 
   /** Starts a broker that shares its process, as in a demo or a test. */
   public static Broker start(BrokerConfig config, FatalHandler fatalHandler)
       throws StartupException {
-    return start(config, fatalHandler, Tuning.DEFAULT, 0);
+    return start(config, fatalHandler, StartOptions.EMBEDDED);
   }
 
-  /**
-   * Starts a broker.
-   *
-   * @param damageWaitMs see {@link DamagedDirectory#setAside}; negative to keep a damaged directory
-   */
-  static Broker start(
-      BrokerConfig config, FatalHandler fatalHandler, Tuning tuning, long damageWaitMs)
+  static Broker start(BrokerConfig config, FatalHandler fatalHandler, StartOptions options)
       throws StartupException {
     BrokerTls tls = BrokerTls.open(config);
     // Opening a directory that cannot be read fails with the reason.
     boolean _ = StartRules.check(config);
-    DataDirectory directory = null;
-    RepairingLogStore store;
-    SegmentFiles segments;
-    try {
-      directory = DataDirectory.open(config.data(), config.brokerId());
-      StartRules.markVolume(config);
-      EarlyQuestions.checkJoin(config, tls, directory);
-
-      segments = SegmentDirectory.open(directory);
-      store =
-          DamagedDirectory.openStore(
-              config, directory, storeOptions(config).withLogs(tuning.logFamilies()), damageWaitMs);
-    } catch (StoreException e) {
-      try (DataDirectory refused = directory) {
-        if (refused == null || e.reason() != StoreException.Reason.CORRUPT || damageWaitMs < 0) {
-          throw new StartupException(String.valueOf(e.getMessage()), e);
-        }
-        DamagedDirectory.setAside(config, tls, refused, e, damageWaitMs);
-      } catch (StoreException failed) {
-        throw new StartupException(e.getMessage() + "; " + failed.getMessage(), failed);
-      }
-      return start(config, fatalHandler, tuning, -1);
-    }
-    Broker broker = new Broker(config, fatalHandler, directory, store, segments, tls, tuning);
+    BrokerData data = BrokerData.open(config, tls, options);
+    Broker broker = new Broker(config, fatalHandler, data, tls, options);
     Defects.Scope scope = broker.defects.attach();
     try (scope) {
       broker.open();
-      KnownNames.keep(directory);
+      KnownNames.keep(data.directory());
       return broker;
     } catch (StartupException | RuntimeException e) {
       broker.kill();
@@ -292,68 +162,23 @@ public final class Broker {
     }
   }
 
-  private static StoreOptions storeOptions(BrokerConfig config) {
-    return StoreOptions.defaults()
-        .withMemtableBytes(config.memory().memtableBytes())
-        .withBlockCacheBytes(config.memory().blockCacheBytes())
-        .withOpenFilesMax(FileBudget.of(config).tableFiles());
-  }
-
   private void open() throws StartupException {
     SecurityState.checkStart(config, running.identity());
     // This comes first, because the peers wake their sleeping Raft groups when the port opens.
     List<RestoredGroup> restored = store.restore();
-    FileBudget files = FileBudget.of(config);
-    BrokerConfig.Network network = config.network();
-    GrpcServers servers =
-        new GrpcServers(meters, running::checkMethod, config.limits().maxCallsPerConnection());
-    internalServer =
-        servers.startInternal(
-            network.internalListen(),
-            services.forBrokers(),
-            grpcSecurity.internalPort(files.internalPort()),
-            peerLoops);
-    publicServer =
-        servers.startPublic(
-            network.listen(),
-            new GrpcServers.PublicServices(
-                network.servesReflection() ? services.withReflection() : services.forClients(),
-                health,
-                services.memoryGate()),
-            grpcSecurity.publicPort(config, files.publicPort(), running.memory()),
-            clientLoops);
-    Endpoint httpListen = network.httpListen();
-    if (httpListen != null) {
-      http =
-          HttpFront.start(
-              httpListen,
-              "almadia-" + config.brokerId() + "-",
-              network.httpAccess(),
-              httpContent(servers),
-              HttpLimits.DEFAULT.within(files.httpPort()));
-    }
-    openKafka(servers);
-    running.start(registration(), restored);
+    ports.open();
+    running.start(ports.registration(), restored, services.rewinder());
     if (running.tls().isEnabled()) {
       watchCertificates();
     }
-    if (http != null) {
-      services.catchUp().start();
-    }
-    Loop.every("the refresh of the ports", running.timers(), HEALTH_TURN_MS, this::refreshPorts)
-        .startNow();
+    ports.startChecks();
     LOG.info(
         "broker {} listens on {} (clients), {} (brokers), http {}; data in {}",
         config.brokerId(),
-        network.listen().withPort(publicPort()),
-        network.internalListen().withPort(internalPort()),
+        config.network().listen().withPort(publicPort()),
+        config.network().internalListen().withPort(internalPort()),
         httpPort() == 0 ? "off" : httpPort(),
         config.data());
-  }
-
-  private void refreshPorts() {
-    health.refresh();
-    grpcSecurity.recheck();
   }
 
   private PeerPolicy peerPolicy() {
@@ -389,93 +214,6 @@ public final class Broker {
     running.tls().reload();
   }
 
-  private void openKafka(GrpcServers servers) throws StartupException {
-    Endpoint listen = config.kafka().listen();
-    if (listen != null) {
-      var publicApi = services.forClients().stream().map(servers::forKafka).toList();
-      kafka =
-          KafkaModule.find(listen)
-              .open(new KafkaModule.Parts(config, running, services, publicApi));
-      for (KafkaConfig.Listener listener : kafka.listeners()) {
-        LOG.info(
-            "broker {} listens on {} (Kafka{})",
-            config.brokerId(),
-            listener.listen(),
-            config.kafka().hasNames() ? ", " + listener.name() : "");
-      }
-    }
-  }
-
-  /**
-   * Fails only while other brokers' disks work. If all disks stall together, no broker leaves its
-   * load balancer. The liveness probe ignores the disk, or it would restart them all.
-   */
-  private boolean isDiskUsable() {
-    return !running.diskWatch().isStalled();
-  }
-
-  private HttpFront.Content httpContent(GrpcServers servers) {
-    Map<String, BooleanSupplier> ready =
-        Map.of(
-            "member",
-            running::isReady,
-            "metadata_leader",
-            running::hasMetadataLeader,
-            "disk",
-            this::isDiskUsable);
-    Map<String, BooleanSupplier> caughtUp = new TreeMap<>(ready);
-    caughtUp.put("active", () -> running.image().isActive(config.brokerId()));
-    caughtUp.put("caught_up", services.catchUp()::isCaughtUp);
-    return new HttpFront.Content(
-        legacy -> new MetricsPage(meters, running.measurements()).scrape(legacy),
-        Map.of("live", Map.of(), "ready", ready, "caught-up", caughtUp),
-        () -> services.forClients().stream().map(servers::forHttp).toList(),
-        new HttpSecurity(
-            running.tls(),
-            running.access(),
-            running.quotas(),
-            running.authenticator().login(),
-            config.security().metricsOpen()),
-        running.memory());
-  }
-
-  private static KafkaListenerAddress addressOf(KafkaConfig.Listener listener) {
-    return KafkaListenerAddress.newBuilder()
-        .setName(listener.name())
-        .setEndpoint(listener.advertised().toString())
-        .build();
-  }
-
-  private BrokerRegistration registration() {
-    BrokerConfig.Network network = config.network();
-    Endpoint told = network.advertise();
-    Endpoint toldInternal = network.internalAdvertise();
-    Endpoint httpListen = network.httpListen();
-    Endpoint open = told == null ? network.listen().withPort(publicPort()) : told;
-    List<KafkaListenerAddress> listeners =
-        kafka == null ? List.of() : kafka.listeners().stream().map(Broker::addressOf).toList();
-    return BrokerRegistration.newBuilder()
-        .setBrokerId(config.brokerId())
-        .setIncarnation(directory.incarnation().toString())
-        .setEndpoint(open.toString())
-        .setInternalEndpoint(
-            (toldInternal == null
-                    ? network.internalListen().withPort(internalPort())
-                    : toldInternal)
-                .toString())
-        .setHttpEndpoint(
-            httpListen == null
-                ? ""
-                : new Endpoint(
-                        httpListen.isWildcard() ? open.host() : httpListen.host(), httpPort())
-                    .toString())
-        .setKafkaEndpoint(listeners.isEmpty() ? "" : listeners.get(0).getEndpoint())
-        .addAllKafkaListeners(config.kafka().hasNames() ? listeners : List.of())
-        .setVersion(Version.current())
-        .setZone(config.zone())
-        .build();
-  }
-
   /** The broker's configuration. */
   public BrokerConfig config() {
     return config;
@@ -483,18 +221,17 @@ public final class Broker {
 
   /** Port of the public gRPC address, also if the configuration says 0. */
   public int publicPort() {
-    return portOf(publicServer, config.network().listen());
+    return ports.publicPort();
   }
 
   /** Port of the internal gRPC address. */
   public int internalPort() {
-    return portOf(internalServer, config.network().internalListen());
+    return ports.internalPort();
   }
 
   /** Port of the HTTP address, 0 if it is off. */
   public int httpPort() {
-    HttpFront endpoint = http;
-    return endpoint == null ? 0 : endpoint.port();
+    return ports.httpPort();
   }
 
   /** The address of the web console; empty if the HTTP port or its API is off. */
@@ -502,11 +239,8 @@ public final class Broker {
     boolean isEnforced = running.access().isEnforced();
     return config.network().httpAccess().mode(isEnforced) == HttpAccess.Mode.OFF
         ? Optional.empty()
-        : Optional.of((isEnforced ? "https://" : "http://") + registration().getHttpEndpoint());
-  }
-
-  private static int portOf(@Nullable Server server, Endpoint configured) {
-    return server == null || server.getPort() < 0 ? configured.port() : server.getPort();
+        : Optional.of(
+            (isEnforced ? "https://" : "http://") + ports.registration().getHttpEndpoint());
   }
 
   /** Whether the broker is known to the cluster and holds its metadata. */
@@ -532,33 +266,23 @@ public final class Broker {
   private void handOverAndClose() {
     LOG.info("broker {} stops", config.brokerId());
     running.beginShutdown();
-    health.refresh();
-    Server forClients = publicServer;
-    Server forBrokers = internalServer;
-    if (forClients != null && forBrokers != null) {
-      forClients.shutdown();
-      if (!pollUntil(running.newHandOver()::turn, config.timing().stopMs())) {
-        LOG.warn("could not hand over all leaderships within stop-ms");
-      }
-      if (http != null) {
-        http.refuseCalls(Errors.stopping(config.brokerId()));
-      }
-      if (kafka != null) {
-        kafka.drain();
-      }
-      // Before the Raft groups end: what was appended before a leader was handed over is answered
-      // when
-      // this replica hears that it is committed.
-      awaitCalls(forClients, CALLS_END_MS);
-      running.beginStop();
-      running.beginStopRaft();
-      boolean _ = pollUntil(running::isRaftStopped, config.timing().stopMs());
-      awaitCalls(forClients, ANSWERS_MS);
-      // The last calls that others forwarded: cut off, a write would have an unknown outcome.
-      forBrokers.shutdown();
-      running.closeLinks();
-      awaitEnd(forBrokers, ANSWERS_MS);
+    ports.redirectClients();
+    if (!pollUntil(running.newHandOver()::turn, config.timing().stopMs())) {
+      LOG.warn("could not hand over all leaderships within stop-ms");
     }
+    ports.refuseClients();
+    // Raft must still run here. A write from before a handover is answered when this replica hears
+    // that it is committed.
+    awaitCalls(CALLS_END_MS);
+    running.beginStop();
+    running.beginStopRaft();
+    boolean _ = pollUntil(running::isRaftStopped, config.timing().stopMs());
+    awaitCalls(ANSWERS_MS);
+    // The calls that other brokers have forwarded may end too, or a write would have an unknown
+    // outcome.
+    ports.refuseBrokers();
+    running.closeLinks();
+    ports.awaitBrokerCalls(ANSWERS_MS);
     try {
       // The next start goes by the directory's copy, and the mode may just have changed.
       running.securityState().turn();
@@ -569,23 +293,8 @@ public final class Broker {
   }
 
   /** Waits until the calls on the ports of clients have ended. */
-  private void awaitCalls(Server forClients, long millisMax) {
-    HttpFront front = http;
-    boolean _ =
-        pollUntil(
-            () ->
-                forClients.isTerminated()
-                    && (front == null || front.isIdle())
-                    && (kafka == null || kafka.connections() == 0),
-            millisMax);
-  }
-
-  private static void awaitEnd(Server server, long millisMax) {
-    try {
-      boolean _ = server.awaitTermination(millisMax, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  private void awaitCalls(long millisMax) {
+    boolean _ = pollUntil(ports::areClientCallsDone, millisMax);
   }
 
   /** Ends as if the process was killed: sockets and store are closed, nothing is handed over. */
@@ -601,19 +310,10 @@ public final class Broker {
   private void close() {
     defects.beginStop();
     running.beginStop();
-    shutdownNow(publicServer);
-    shutdownNow(internalServer);
-    HttpFront endpoint = http;
-    if (endpoint != null) {
-      endpoint.close();
-    }
-    if (kafka != null) {
-      kafka.close();
-    }
+    ports.close();
     running.close();
     services.close();
-    shutdownAwait(publicServer);
-    shutdownAwait(internalServer);
+    ports.awaitClosed(ANSWERS_MS);
     clientLoops.close();
     peerLoops.close();
     try {
@@ -650,18 +350,6 @@ public final class Broker {
    */
   public boolean beginsAnew() {
     return beginsAnew;
-  }
-
-  private static void shutdownNow(@Nullable Server server) {
-    if (server != null) {
-      server.shutdownNow();
-    }
-  }
-
-  private static void shutdownAwait(@Nullable Server server) {
-    if (server != null) {
-      awaitEnd(server, ANSWERS_MS);
-    }
   }
 
   private void awaitQuietly() {

@@ -10,6 +10,7 @@ import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.cluster.TopicServiceImpl;
 import dev.almadia.broker.cluster.access.AccessServiceImpl;
+import dev.almadia.broker.cluster.membership.LoneReplicas;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.FileBudget;
@@ -74,6 +75,7 @@ public final class BrokerServices implements AutoCloseable {
   private final MirrorServices mirrors;
   private final RetentionLoop retention;
   private final SegmentJobs segments;
+  private final LoneReplicas.Rewinder rewinder;
   private final AccessGate gate;
   private final MemoryGate memoryGate;
   private final Loop unreadCheck;
@@ -126,10 +128,8 @@ public final class BrokerServices implements AutoCloseable {
     backup.start();
     GroupRewinds rewinds = new GroupRewinds(running, groups.calls());
     LastEntries lastEntries = new LastEntries(running.partitions());
-    running
-        .loneReplicas()
-        .rewindWith(views ->
-            lastEntries.endsOfHeld(views).thenCompose(ends -> rewinds.rewind(ends, false)));
+    rewinder =
+        views -> lastEntries.endsOfHeld(views).thenCompose(ends -> rewinds.rewind(ends, false));
     TopicServiceImpl topics = new TopicServiceImpl(parts, compaction, backup, impacts);
     BatchLosses losses = new BatchLosses(parts, segments.losses());
     open.add(topics.bindService());
@@ -280,6 +280,11 @@ public final class BrokerServices implements AutoCloseable {
   /** For the admin APIs of the Kafka port. */
   public KafkaAdminCalls kafkaAdmin() {
     return kafkaAdmin;
+  }
+
+  /** The broker needs this step of the services for its repaired replicas. */
+  public LoneReplicas.Rewinder rewinder() {
+    return rewinder;
   }
 
   /** The check behind {@code /health/caught-up}. Only a broker with an HTTP port starts it. */

@@ -52,7 +52,7 @@ final class DamagedDirectory {
         Deadline.after(othersOf(config).isEmpty() ? -1 : 2 * waitMs, TimeUnit.MILLISECONDS);
     while (true) {
       try {
-        RepairNote _ = new RepairNote(Broker.identity(directory));
+        RepairNote _ = new RepairNote(new DirectoryIdentity(directory));
         return RepairingLogStore.open(directory, options);
       } catch (StoreException e) {
         boolean mayPass =

@@ -141,7 +141,7 @@ public final class DirectoryRepair implements AutoCloseable {
 
   private static @Nullable String damageOfNote(DataDirectory directory) {
     try {
-      RepairNote _ = new RepairNote(Broker.identity(directory));
+      RepairNote _ = new RepairNote(new DirectoryIdentity(directory));
       return null;
     } catch (StoreException e) {
       if (e.reason() != Reason.CORRUPT) {
@@ -209,7 +209,7 @@ public final class DirectoryRepair implements AutoCloseable {
 
   private RepairPlan makePlan(MetadataImage image) {
     int self = directory.brokerId();
-    BrokerIdentity identity = Broker.identity(directory);
+    BrokerIdentity identity = new DirectoryIdentity(directory);
 
     StoreRepair.Group metadata = store.groups().get(METADATA);
     boolean isRead = metadata != null && metadata.damage() == null;
@@ -332,7 +332,7 @@ public final class DirectoryRepair implements AutoCloseable {
    * @throws StoreException if it did not finish; it can be repeated
    */
   public Path commit() {
-    return store.commit(() -> RepairNote.repaired(Broker.identity(directory)));
+    return store.commit(() -> RepairNote.repaired(new DirectoryIdentity(directory)));
   }
 
   @Override

@@ -106,7 +106,7 @@ final class PeerConnections implements AutoCloseable {
 
   /** 1.5 election timeouts: Raft needs one to notice, and another broker may lead soon after. */
   private static int silentTurns(BrokerConfig config) {
-    return (int) (config.timing().electionTimeoutMs() * 3L / 2 / MembershipLoop.TURN_MS);
+    return (int) (config.timing().electionTimeoutMs() * 3L / 2 / BrokerDuties.TURN_MS);
   }
 
   /** A random id that distinguishes this start from all others on the same disk. */

@@ -26,9 +26,7 @@ import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
 import dev.almadia.broker.metadata.core.access.AccessImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.mirror.MirrorSource;
@@ -88,13 +86,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Wires the components between a broker's ports and its disk, and offers them to the services as
- * {@link ControlContext}. {@link PeerConnections} reaches the other brokers, and {@link
- * MembershipLoop} runs the periodic duties. {@link Broker} owns the ports, the store and the order
- * of a stop.
+ * {@link ControlContext}. {@link PeerConnections} reaches the other brokers, {@link Membership}
+ * enters the cluster, and {@link BrokerDuties} runs the periodic duties. {@link Broker} owns the
+ * ports, the store and the order of a stop.
  *
  * <p>The shard thread of the metadata group owns the metadata and {@link PartitionManager}. The
- * timer thread owns {@link MembershipLoop}, and the space thread {@link DiskGuard}. Any thread may
- * use the rest.
+ * timer thread owns the membership and the duties, and the space thread {@link DiskGuard}. Any
+ * thread may use the rest.
  */
 public final class RunningBroker implements ControlContext {
   private static final Logger LOG = LoggerFactory.getLogger(RunningBroker.class);
@@ -124,7 +122,8 @@ public final class RunningBroker implements ControlContext {
   private final MetadataShares metadataShares;
   private final DiskGuard disk;
   private final DiskWatch diskWatch;
-  private final MembershipLoop membership;
+  private final Membership.Parts memberParts;
+  private final Membership membership;
   private final Readiness readiness;
   private final SecurityState securityState;
   private final AccessWatch accessWatch;
@@ -213,7 +212,7 @@ public final class RunningBroker implements ControlContext {
                 router,
                 disk::checkWrite,
                 this::onView,
-                this::mayCorrectLogTime),
+                clocks::isSteady),
             new LocalPartitions.Limits(
                 config.limits().maxProducersPerPartition(),
                 config.limits().maxRecordIdsPerPartition()));
@@ -237,12 +236,8 @@ public final class RunningBroker implements ControlContext {
     metadata.addListener(manager);
     metadata.addListener(new MetadataObserver());
     metadata.addListener(new CatchUpThrottle(node, config.limits().catchUpBytesPerSecond()));
-    membership =
-        new MembershipLoop(
-            this,
-            config,
-            new MembershipLoop.Parts(platform, peers, manager, disk, repairs),
-            restarts);
+    memberParts = new Membership.Parts(platform, peers, manager, disk, repairs);
+    membership = new Membership(this, config, memberParts, restarts);
     readiness = membership.readiness();
     BrokerMeters.register(meters, node, hub, disk);
     BrokerMeters.register(meters, memory);
@@ -286,7 +281,8 @@ public final class RunningBroker implements ControlContext {
    *
    * @param addresses this broker's id and addresses; only the simulator names a feature level
    */
-  public void start(BrokerRegistration addresses, List<RestoredGroup> restored) {
+  public void start(
+      BrokerRegistration addresses, List<RestoredGroup> restored, LoneReplicas.Rewinder rewinder) {
     BrokerRegistration registration =
         addresses.getFeatureLevel() > 0
             ? addresses
@@ -295,13 +291,11 @@ public final class RunningBroker implements ControlContext {
     for (RestoredGroup raftGroup : restored) {
       own = raftGroup.groupId() == MetadataImage.METADATA_GROUP ? raftGroup : own;
     }
+    BrokerDuties duties = new BrokerDuties(this, membership, memberParts, rewinder);
     LOG.info("found {} Raft groups on disk", restored.size());
     manager.openRestored(restored, own == null);
     membership.start(registration, own);
-  }
-
-  LoneReplicas loneReplicas() {
-    return membership.loneReplicas();
+    duties.start();
   }
 
   private @Nullable MetadataImage replayedImage() {
@@ -315,10 +309,6 @@ public final class RunningBroker implements ControlContext {
 
   private boolean isRestoring(long raftGroupId) {
     return partitions.get(raftGroupId).restoring() != null;
-  }
-
-  private boolean mayCorrectLogTime() {
-    return clocks.isSteady() && Features.isUsed(Feature.LOG_TIME_CORRECTION, image());
   }
 
   /** Runs on shard threads. */

@@ -53,7 +53,7 @@ public final class SystemPlatform implements Platform {
   private final MeterRegistry meters;
   private final GrpcSecurity security;
   private final Loops loops;
-  private final Tuning tuning;
+  private final StartOptions options;
   private final Pools pools;
   private final ObjectPools objects;
   private final AgentThreads threads;
@@ -69,9 +69,9 @@ public final class SystemPlatform implements Platform {
       MeterRegistry meters,
       GrpcSecurity security,
       Loops loops,
-      Tuning tuning,
+      StartOptions options,
       BiConsumer<String, Throwable> onFailure) {
-    this.tuning = tuning;
+    this.options = options;
     String prefix = "almadia-" + config.brokerId() + "-";
     this.config = config;
     this.meters = meters;
@@ -85,12 +85,12 @@ public final class SystemPlatform implements Platform {
 
   @Override
   public long listensBeforeFormingMs() {
-    return tuning.listenMs();
+    return options.listenMs();
   }
 
   @Override
   public SegmentLimits segmentLimits() {
-    return tuning.segments();
+    return options.segments();
   }
 
   @Override

@@ -100,8 +100,7 @@ public final class SystemdStatus {
     if (obstacle == null) {
       return List.of(status(name + " is not ready; see: almadia cluster health"));
     }
-    String hint = obstacle.getHint().equals(Obstacles.WAIT) ? "" : "; " + obstacle.getHint();
-    return List.of(status(obstacle.getMessage() + hint));
+    return List.of(status(Obstacles.withHint(obstacle)));
   }
 
   /** A line break would begin another assignment. */

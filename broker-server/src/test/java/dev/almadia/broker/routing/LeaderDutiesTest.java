@@ -30,8 +30,9 @@ class LeaderDutiesTest {
   private final VirtualTimers timers = new VirtualTimers();
   private final Recorder owner = new Recorder();
   private boolean isStopping;
+  private boolean reachesFloor = true;
   private final LeaderDuties<Recorder.Duty> duties =
-      new LeaderDuties<>(replicas, () -> isStopping, timers, owner);
+      new LeaderDuties<>(replicas, () -> isStopping, () -> reachesFloor, timers, owner);
 
   @BeforeEach
   void start() {
@@ -62,12 +63,23 @@ class LeaderDutiesTest {
   }
 
   @Test
+  void opensNoDutyBelowTheFloor() {
+    lead(1, 7);
+    reachesFloor = false;
+    assertThat(turn()).isEmpty();
+    assertThat(duties.find(1)).isNull();
+
+    reachesFloor = true;
+    assertThat(turn()).containsExactly("open 1@7", "turn 1@7");
+  }
+
+  @Test
   void eachOwnerHasItsOwnExecutorAndInterval() {
     lead(1, 7);
     VirtualTimers otherTimers = new VirtualTimers();
     Recorder other = new Recorder();
     other.intervalMs = 200;
-    new LeaderDuties<>(replicas, () -> false, otherTimers, other).start();
+    new LeaderDuties<>(replicas, () -> false, () -> true, otherTimers, other).start();
 
     timers.advance(TURN_MS - 1);
     otherTimers.advance(400);

@@ -110,8 +110,7 @@ class BrokerDefectsTest {
         Broker.start(
             ConfigLoader.load(null, settings),
             (failed, cause) -> fatal.complete(cause),
-            new Tuning(1, 0, SegmentLimits.DEFAULT),
-            0);
+            StartOptions.of(1, SegmentLimits.DEFAULT));
   }
 
   @AfterEach

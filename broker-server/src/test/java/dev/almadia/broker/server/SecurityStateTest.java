@@ -60,8 +60,9 @@ class SecurityStateTest {
   private SecurityState start(Map<String, String> more) throws Exception {
     BrokerConfig config = config(more);
     replayed = null;
-    SecurityState.checkStart(config, Broker.identity(directory));
-    return new SecurityState(config, Broker.identity(directory), BrokerTls.NONE, () -> replayed);
+    SecurityState.checkStart(config, new DirectoryIdentity(directory));
+    return new SecurityState(
+        config, new DirectoryIdentity(directory), BrokerTls.NONE, () -> replayed);
   }
 
   private boolean isEnforcedAt(SecurityState state, MetadataImage image) {

@@ -189,8 +189,7 @@ public final class TestCluster implements AutoCloseable {
         Broker.start(
             ConfigLoader.load(null, settings),
             (failed, cause) -> defects.addFatal(failed.config().brokerId(), cause),
-            new Tuning(logFamilies, 0, segmentLimits),
-            0);
+            StartOptions.of(logFamilies, segmentLimits));
     defects.watch(broker.config().brokerId(), BrokerDefects.of(broker));
     return broker;
   }

@@ -83,6 +83,19 @@ public final class Upgrades {
             .build());
   }
 
+  /**
+   * The command that raises an old cluster to the floor. It is refused while a broker is behind.
+   */
+  public static MetadataCommand raiseToFloor(long nowMs) {
+    return MetadataCommand.newBuilder()
+        .setTimeMs(nowMs)
+        .setRaiseFeatureLevel(
+            RaiseFeatureLevel.newBuilder()
+                .setLevel(FeatureLevels.OLDEST)
+                .setVersion(FeatureLevels.firstVersionOf(FeatureLevels.OLDEST)))
+        .build();
+  }
+
   /** Capped at the newest level that this software knows. */
   private static int availableLevel(MetadataImage image) {
     int highest =

@@ -7,7 +7,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataResult;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
@@ -128,11 +127,13 @@ public final class ClusterMembership {
         && !known.certificateFingerprint().equals(current.getCertificateFingerprint());
   }
 
-  /** Not part of {@link #isRegistered}, because the end of an upgrade makes it true everywhere. */
+  /**
+   * Not part of {@link #isRegistered}, because the metadata stores no listeners below the floor.
+   */
   private boolean hasOtherListeners(MetadataImage image) {
     BrokerImage known = image.brokers().get(context.brokerId());
     return known != null
-        && Features.isUsed(Feature.KAFKA_LISTENERS, image)
+        && Features.reachesFloor(image)
         && !known.kafkaListeners().equals(registration.getKafkaListenersList());
   }
 

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks the metadata leader to rebuild local replicas of partitions, once {@link CopyProofs} shows
- * that nothing is lost with them. The proof runs here, because a leader of an earlier version asks
- * for none. Each turn repeats the report until the metadata shows it. Timer thread only.
+ * that nothing is lost with them. Each turn repeats the report until the metadata shows it. Timer
+ * thread only.
  */
 public final class DamageReports {
   private static final Logger LOG = LoggerFactory.getLogger(DamageReports.class);

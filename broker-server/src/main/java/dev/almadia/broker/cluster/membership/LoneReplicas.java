@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +30,7 @@ public final class LoneReplicas {
   private final ControlContext context;
   private final RepairNote note;
   private final BooleanSupplier isCaughtUp;
+  private final Rewinder rewinder;
 
   /** The partitions of the last rewind, by Raft group. */
   private final Set<Long> rewinding = new TreeSet<>();
@@ -38,8 +38,10 @@ public final class LoneReplicas {
   private CompletableFuture<?> rewind = CompletableFuture.completedFuture(null);
   private String lastRefusal = "";
 
-  // Set once by the start, read by the timer thread.
-  private volatile @Nullable Function<List<GroupView>, CompletableFuture<?>> rewinder;
+  /** Sets the consumer groups of replicas back to the ends of their logs. */
+  public interface Rewinder {
+    CompletableFuture<?> rewind(List<GroupView> replicas);
+  }
 
   /**
    * Creates the duty.
@@ -47,14 +49,11 @@ public final class LoneReplicas {
    * @param isCaughtUp whether the metadata is newer than the repair. A replica's own configuration
    *     proves nothing, because it may have forgotten a later one
    */
-  public LoneReplicas(ControlContext context, RepairNote note, BooleanSupplier isCaughtUp) {
+  public LoneReplicas(
+      ControlContext context, RepairNote note, BooleanSupplier isCaughtUp, Rewinder rewinder) {
     this.context = context;
     this.note = note;
     this.isCaughtUp = isCaughtUp;
-  }
-
-  /** Gives the step that sets the consumer groups of replicas back. Any thread. */
-  public void rewindWith(Function<List<GroupView>, CompletableFuture<?>> rewinder) {
     this.rewinder = rewinder;
   }
 
@@ -86,15 +85,14 @@ public final class LoneReplicas {
   }
 
   private void startRewind(List<GroupView> waiting) {
-    var step = rewinder;
-    if (step == null || waiting.isEmpty() || !rewind.isDone()) {
+    if (waiting.isEmpty() || !rewind.isDone()) {
       return;
     }
     // The future is done, so this runs now.
     Async.whenDone(rewind, (answer, thrown) -> logRefusal(thrown));
     rewinding.clear();
     waiting.forEach(view -> rewinding.add(view.groupId()));
-    rewind = Async.watched(step.apply(waiting));
+    rewind = Async.watched(rewinder.rewind(waiting));
   }
 
   private void logRefusal(@Nullable Throwable thrown) {

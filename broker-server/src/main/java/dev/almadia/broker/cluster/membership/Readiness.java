@@ -12,93 +12,116 @@ import dev.almadia.broker.routing.BrokerIdentity;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.Obstacle;
 import dev.almadia.v1.ErrorReason;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether this broker may serve clients. It must be a member, have replayed its metadata
- * and understand it, have current permissions, and be neither stopping nor decommissioned. Any
- * thread.
+ * and understand it, be in a cluster that reaches the floor of feature levels, have current
+ * permissions, and be neither stopping nor decommissioned. Any thread.
  */
 public final class Readiness {
   private static final String PRODUCER_METHODS = "almadia.v1.ProducerService/";
   private static final String CLUSTER_METHODS = "almadia.v1.ClusterService/";
 
+  /** Below the floor, an operator can look at the cluster, but not change it. */
+  private static final Pattern CLUSTER_QUERIES =
+      Pattern.compile(Pattern.quote(CLUSTER_METHODS) + "(Get|List|Watch|Explain)");
+
   private final int self;
   private final BrokerIdentity identity;
-  private final Parts parts;
+  private final Facts facts;
+  private final LevelFloor floor;
 
-  public Readiness(int self, BrokerIdentity identity, Parts parts) {
+  public Readiness(int self, BrokerIdentity identity, Facts facts, LevelFloor floor) {
     this.self = self;
     this.identity = identity;
-    this.parts = parts;
+    this.facts = facts;
+    this.floor = floor;
   }
 
-  /**
-   * The inputs of the decision.
-   *
-   * @param image the local metadata
-   * @param isCaughtUp whether the metadata is replayed and names the current disk
-   * @param isRegistered whether the metadata has this broker's current registration
-   * @param admission refused with the known reason why this broker is not in the cluster
-   * @param isStopping whether a stop has begun
-   * @param checkDisk refused while the disk is full
-   * @param newerMetadata why the metadata needs a newer version; null if it does not
-   * @param metadata the state of the local metadata replica
-   * @param outdatedAccess why the permissions may be outdated; null if they are current
-   */
-  public record Parts(
-      Supplier<MetadataImage> image,
-      BooleanSupplier isCaughtUp,
-      BooleanSupplier isRegistered,
-      Supplier<Decision<Ok>> admission,
-      BooleanSupplier isStopping,
-      Supplier<Decision<Ok>> checkDisk,
-      Supplier<@Nullable String> newerMetadata,
-      Supplier<Obstacles.Metadata> metadata,
-      Supplier<@Nullable Obstacle> outdatedAccess) {}
+  /** The inputs of the decision. Any thread. */
+  public interface Facts {
+    /** The local metadata. */
+    MetadataImage image();
+
+    /** Whether the metadata is replayed and names the current disk. */
+    boolean isCaughtUp();
+
+    /** Whether the metadata has this broker's current registration. */
+    boolean isRegistered();
+
+    /** Refused with the known reason why this broker is not in the cluster. */
+    Decision<Ok> admission();
+
+    boolean isStopping();
+
+    /** Refused while the disk is full. */
+    Decision<Ok> checkDisk();
+
+    /** Why the metadata needs a newer version; null if it does not. */
+    @Nullable String newerMetadata();
+
+    /** The state of the local metadata replica. */
+    Obstacles.Metadata metadata();
+
+    /** Why the permissions may be outdated; null if they are current. */
+    @Nullable Obstacle outdatedAccess();
+  }
 
   /** Checks whether this broker may serve clients now. */
   public Decision<Ok> check() {
     Decision<Ok> member = checkMember();
-    Obstacle outdated = member.isRefused() ? null : parts.outdatedAccess().get();
-    return outdated == null ? member : Decision.refuse(starting(outdated));
+    Obstacle outdated = member.isRefused() ? null : facts.outdatedAccess();
+    return outdated == null ? member : Decision.refuse(starting(outdated.getMessage()));
   }
 
   private Decision<Ok> checkMember() {
-    if (parts.isStopping().getAsBoolean()) {
+    if (facts.isStopping()) {
       return Decision.refuse(Errors.stopping(self));
     }
     if (isGivenUp()) {
       return Decision.refuse(ClusterErrors.brokerDecommissioned(self));
     }
     Obstacle obstacle = memberObstacle();
-    return obstacle == null ? Decision.ok() : Decision.refuse(starting(obstacle));
+    if (obstacle == null) {
+      return Decision.ok();
+    }
+    // Only an operator ends a wait at the floor, so that refusal names the steps.
+    return Decision.refuse(
+        starting(
+            obstacle.equals(floor.obstacle())
+                ? Obstacles.withHint(obstacle)
+                : obstacle.getMessage()));
   }
 
   /** What keeps this broker from serving; null if nothing does, or if it is stopping. */
   public @Nullable Obstacle obstacle() {
-    if (parts.isStopping().getAsBoolean()) {
+    if (facts.isStopping()) {
       return null;
     }
     Obstacle member = memberObstacle();
-    return member == null ? parts.outdatedAccess().get() : member;
+    return member == null ? facts.outdatedAccess() : member;
   }
 
   private @Nullable Obstacle memberObstacle() {
     if (isGivenUp()) {
       return Obstacles.ofRefusal(self, ClusterErrors.brokerDecommissioned(self));
     }
-    String newer = parts.newerMetadata().get();
+    String newer = facts.newerMetadata();
     if (newer != null) {
       return Obstacles.ofNewerMetadata(self, newer);
     }
-    if (knowsCluster() && !isPutBack()) {
-      return null;
+    if (!isPutBack()) {
+      // Read before the floor, which a replay that ends in between may turn out to be below.
+      boolean knowsCluster = knowsCluster();
+      Obstacle old = floor.obstacle();
+      if (old != null || knowsCluster) {
+        return old;
+      }
     }
-    Decision<Ok> admission = parts.admission().get();
-    Obstacles.Metadata metadata = parts.metadata().get();
+    Decision<Ok> admission = facts.admission();
+    Obstacles.Metadata metadata = facts.metadata();
     // A damaged replica may be the reason why there is no leader to register with.
     boolean isRefused =
         admission.isRefused()
@@ -118,18 +141,22 @@ public final class Readiness {
     Decision<Ok> serving = checkMember();
     if (serving.isRefused()) {
       boolean isStarting = serving.error().reason() == ErrorReason.ERROR_REASON_BROKER_STARTING;
-      return isStarting && method.startsWith(CLUSTER_METHODS) ? Decision.ok() : serving;
+      boolean isAllowed =
+          floor.isKnownBelow()
+              ? CLUSTER_QUERIES.matcher(method).lookingAt()
+              : method.startsWith(CLUSTER_METHODS);
+      return isStarting && isAllowed ? Decision.ok() : serving;
     }
-    return method.startsWith(PRODUCER_METHODS) ? parts.checkDisk().get() : Decision.ok();
+    return method.startsWith(PRODUCER_METHODS) ? facts.checkDisk() : Decision.ok();
   }
 
   /** Includes the cause, so that an operator need not look for the broker's log. */
-  private BrokerError starting(Obstacle obstacle) {
-    Decision<Ok> admission = parts.admission().get();
+  private BrokerError starting(String cause) {
+    Decision<Ok> admission = facts.admission();
     BrokerError error =
         BrokerError.of(
                 ErrorReason.ERROR_REASON_BROKER_STARTING,
-                "B" + obstacle.getMessage().substring(1),
+                "B" + cause.substring(1),
                 "broker_id",
                 self)
             .retryAfter(Errors.RETRY_AFTER_MS);
@@ -140,26 +167,26 @@ public final class Readiness {
 
   /** Whether the broker is a member of the cluster and may serve. */
   public boolean isReady() {
-    return parts.isRegistered().getAsBoolean() && !check().isRefused();
+    return facts.isRegistered() && !check().isRefused();
   }
 
   /** Whether this disk was given up, according to the local metadata or a peer. */
   private boolean isGivenUp() {
-    Decision<Ok> admission = parts.admission().get();
+    Decision<Ok> admission = facts.admission();
     return (admission.isRefused()
             && admission.error().reason() == ErrorReason.ERROR_REASON_BROKER_DECOMMISSIONED)
-        || parts.image().get().wasGivenUp(self, identity.incarnation());
+        || facts.image().wasGivenUp(self, identity.incarnation());
   }
 
   /** Whether this disk was rolled back, so that its data cannot be trusted. */
   private boolean isPutBack() {
-    Decision<Ok> admission = parts.admission().get();
+    Decision<Ok> admission = facts.admission();
     return admission.isRefused()
         && admission.error().reason() == ErrorReason.ERROR_REASON_DATA_PUT_BACK;
   }
 
   /** Whether metadata are as new as they can be known to be. */
   private boolean knowsCluster() {
-    return parts.isCaughtUp().getAsBoolean() && parts.image().get().brokers().containsKey(self);
+    return facts.isCaughtUp() && facts.image().brokers().containsKey(self);
   }
 }

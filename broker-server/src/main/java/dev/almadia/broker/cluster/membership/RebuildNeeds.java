@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.cluster.membership;
 
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.BrokerContext;
 import io.grpc.Deadline;
 import java.util.List;
@@ -13,8 +11,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tells which local replicas only a whole rebuild can help: those with a problem, those that stay
- * blocked, and those with damage while entries cannot be repaired. Timer thread only.
+ * Tells which local replicas only a whole rebuild can help: those with a problem, and those that
+ * stay blocked. Timer thread only.
  */
 final class RebuildNeeds {
   /** Damage gets so long to end with a good read. */
@@ -31,10 +29,8 @@ final class RebuildNeeds {
   SortedSet<Long> due(List<Long> withProblem) {
     SortedSet<Long> due = new TreeSet<>(withProblem);
     Set<Long> damaged = new TreeSet<>(context.raft().withDamage());
-    if (Features.isUsed(Feature.ENTRY_REPAIRS, context.image())) {
-      // The others may have trimmed the entry that blocks a replica, and then no copy comes.
-      damaged.removeIf(raftGroupId -> !context.raft().isBlocked(raftGroupId));
-    }
+    // The others may have trimmed the entry that blocks a replica, and then no copy comes.
+    damaged.removeIf(raftGroupId -> !context.raft().isBlocked(raftGroupId));
     lasting.keySet().retainAll(damaged);
     for (long raftGroupId : damaged) {
       if (lasting

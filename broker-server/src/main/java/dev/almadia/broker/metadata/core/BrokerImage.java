@@ -61,6 +61,24 @@ public record BrokerImage(
     return equals(of(broker, state));
   }
 
+  /** The registration that gives this image. */
+  public BrokerRegistration registration() {
+    return BrokerRegistration.newBuilder()
+        .setBrokerId(brokerId)
+        .setIncarnation(incarnation)
+        .setEndpoint(endpoint)
+        .setInternalEndpoint(internalEndpoint)
+        .setHttpEndpoint(httpEndpoint)
+        .setKafkaEndpoint(kafkaEndpoint)
+        .addAllKafkaListeners(kafkaListeners)
+        .setVersion(version)
+        .setZone(zone)
+        .setFeatureLevel(featureLevel)
+        .setTls(tls)
+        .setCertificateFingerprint(certificateFingerprint)
+        .build();
+  }
+
   /** Whether it may lead and be given replicas. */
   public boolean isActive() {
     return state == BrokerState.BROKER_STATE_ACTIVE;

@@ -100,20 +100,7 @@ public final class ImageWriter {
   private static StoredBroker.Builder broker(BrokerImage broker) {
     return StoredBroker.newBuilder()
         .setState(broker.state())
-        .setRegistration(
-            BrokerRegistration.newBuilder()
-                .setBrokerId(broker.brokerId())
-                .setIncarnation(broker.incarnation())
-                .setEndpoint(broker.endpoint())
-                .setInternalEndpoint(broker.internalEndpoint())
-                .setHttpEndpoint(broker.httpEndpoint())
-                .setKafkaEndpoint(broker.kafkaEndpoint())
-                .addAllKafkaListeners(broker.kafkaListeners())
-                .setVersion(broker.version())
-                .setZone(broker.zone())
-                .setFeatureLevel(broker.featureLevel())
-                .setTls(broker.tls())
-                .setCertificateFingerprint(broker.certificateFingerprint()));
+        .setRegistration(broker.registration());
   }
 
   private static StoredTopic.Builder topic(TopicImage topic) {

@@ -3,7 +3,6 @@ package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.segment.JournalLoad;
@@ -140,7 +139,7 @@ final class OpenSegments {
   private CompletableFuture<Ok> drainAll() {
     isDrainDue.set(false);
     List<Long> announced = work.partitions.segments().applied().takeAnnounced();
-    if (!announced.isEmpty() && Features.isUsed(Feature.SEGMENTS, work.broker.image())) {
+    if (!announced.isEmpty() && Features.reachesFloor(work.broker.image())) {
       announced.forEach(this::addIfGrown);
       var _ = visit(announced.stream().map(replicas::get).filter(Objects::nonNull).toList());
     }

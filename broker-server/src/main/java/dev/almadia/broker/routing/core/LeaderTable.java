@@ -13,11 +13,7 @@ public interface LeaderTable {
    */
   record Leader(int brokerId, long term) {}
 
-  /**
-   * The replicas that a leader has announced as in sync.
-   *
-   * @param replicaIds empty if the leader runs 0.5.0 or earlier, which announces none
-   */
+  /** The replicas that a leader has announced as in sync. */
   record InSync(long term, List<Integer> replicaIds) {}
 
   Leader NONE = new Leader(0, 0);

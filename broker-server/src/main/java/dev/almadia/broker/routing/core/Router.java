@@ -113,19 +113,14 @@ public final class Router {
   /**
    * The ids of a Raft group's in-sync replicas, as its newest known leader sees them; empty until
    * this broker has heard of one.
-   *
-   * @return null if the leader runs 0.5.0 or earlier, which does not tell
    */
-  public @Nullable List<Integer> inSyncOf(long raftGroupId) {
+  public List<Integer> inSyncOf(long raftGroupId) {
     LeaderTable.InSync told = leaders.inSyncOf(raftGroupId);
     GroupView view = views.apply(raftGroupId);
     if (view != null && !view.inSync().isEmpty() && (told == null || told.term() < view.term())) {
       return view.inSync();
     }
-    if (told == null) {
-      return List.of();
-    }
-    return told.replicaIds().isEmpty() ? null : told.replicaIds();
+    return told == null ? List.of() : told.replicaIds();
   }
 
   /** The leader as a hint for clients; the default instance if none is known. */

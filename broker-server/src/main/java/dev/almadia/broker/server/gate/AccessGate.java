@@ -234,7 +234,6 @@ public final class AccessGate {
             : null;
     Caller caller = mark == null ? Caller.ANONYMOUS : mark.caller();
     Context context = mark == null ? Context.current() : CallContext.current().contextWith(caller);
-    // Versions before 0.5.0 put no mark on internal RPCs.
     CallRights sender =
         mark != null && (isCheckedBySender || isForDeadLetters(mark, call))
             ? () -> access.checkSender(mark.revision())

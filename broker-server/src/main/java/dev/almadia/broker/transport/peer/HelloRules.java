@@ -8,12 +8,16 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.PeerHello;
 import dev.almadia.v1.ErrorReason;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +42,9 @@ public final class HelloRules {
 
   /** By broker: the incarnation in its last accepted hello. */
   private final Map<Integer, String> disks = new ConcurrentHashMap<>();
+
+  /** By broker: the feature level in its last hello, accepted or not. */
+  private final SortedMap<Integer, Integer> levels = new ConcurrentSkipListMap<>();
 
   /** The hello of a cluster's member that came while this broker had no cluster. */
   private volatile @Nullable PeerHello invitation;
@@ -107,6 +114,11 @@ public final class HelloRules {
     return invitation;
   }
 
+  /** By broker: the newest feature level of the version that it ran at its last hello. */
+  public SortedMap<Integer, Integer> levels() {
+    return Collections.unmodifiableSortedMap(levels);
+  }
+
   /** A peer has refused the hello of this broker. */
   public void refused(BrokerError refusal) {
     extension.refused(refusal);
@@ -149,12 +161,17 @@ public final class HelloRules {
     if (image.wasGivenUp(peer, hello.getIncarnation())) {
       return Decision.refuse(ClusterErrors.brokerDecommissioned(peer));
     }
-    if (hello.getFeatureLevel() < image.featureLevel()) {
-      return Decision.refuse(ClusterErrors.versionTooOld(List.of(peer), image.featureVersion()));
-    }
     BrokerImage known = image.brokers().get(peer);
     if (peer == self || (known == null && !expected.get().contains(peer))) {
       return Decision.refuse(refusal("is not a broker of this cluster", peer));
+    }
+    levels.put(peer, hello.getFeatureLevel());
+    if (hello.getFeatureLevel() < Math.max(FeatureLevels.OLDEST, image.featureLevel())) {
+      String version =
+          Features.reachesFloor(image)
+              ? image.featureVersion()
+              : FeatureLevels.firstVersionOf(FeatureLevels.OLDEST);
+      return Decision.refuse(ClusterErrors.versionTooOld(List.of(peer), version));
     }
     // A broker with older metadata cannot judge. It may not have read yet that the peer's disk was
     // replaced, and the peer may be the leader that must send it that entry.

@@ -16,7 +16,7 @@ import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Upgrade;
 import org.junit.jupiter.api.Test;
 
-/** A cluster of 0.1.0 whose brokers are replaced one by one. */
+/** A cluster at level 0 whose brokers are replaced one by one. */
 class UpgradesTest {
   private static final int NEWEST = FeatureLevels.NEWEST;
 
@@ -38,10 +38,10 @@ class UpgradesTest {
     assertThat(Upgrades.describe(image).getBehindBrokerIdsList()).containsExactly(3);
 
     upgrade(3);
-    assertThat(Features.isUsed(Feature.LOG_TIME_CORRECTION, image)).isFalse();
+    assertThat(Features.isUsed(Feature.KEY_SEARCH, image)).isFalse();
     finish();
 
-    assertThat(Features.isUsed(Feature.LOG_TIME_CORRECTION, image)).isTrue();
+    assertThat(Features.isUsed(Feature.KEY_SEARCH, image)).isTrue();
     assertThat(image.featureLevel()).isEqualTo(NEWEST);
     assertThat(image.featureVersion()).isEqualTo(FeatureLevels.firstVersionOf(NEWEST));
     Upgrade done = Upgrades.describe(image);
@@ -76,6 +76,22 @@ class UpgradesTest {
     assertThat(late).isNotNull();
     assertThat(late.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
     assertThat(image.brokers().get(1).featureLevel()).isEqualTo(NEWEST);
+  }
+
+  @Test
+  void theRaiseToTheFloorWaitsForEveryBrokerAndGoesNoHigher() {
+    upgrade(1);
+    upgrade(2);
+    assertThat(
+            MetadataImages.apply(image, image.revision() + 1, Upgrades.raiseToFloor(1))
+                .outcome()
+                .isRefused())
+        .isTrue();
+
+    upgrade(3);
+    image = Images.apply(image, Upgrades.raiseToFloor(1));
+
+    assertThat(image.featureLevel()).isEqualTo(FeatureLevels.OLDEST);
   }
 
   @Test

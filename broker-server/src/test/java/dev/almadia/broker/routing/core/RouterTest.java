@@ -114,9 +114,6 @@ class RouterTest {
     cache.learn(3, new Leadership(GROUP, 3, 3, 0, List.of(1, 2, 3)));
     cache.learn(2, new Leadership(GROUP, 4, 0));
     assertThat(cached.inSyncOf(GROUP)).containsExactly(1, 2);
-
-    cache.learn(3, new Leadership(GROUP, 5, 3));
-    assertThat(cached.inSyncOf(GROUP)).as("a leader of 0.5.0").isNull();
   }
 
   private static ErrorReason reason(Route route) {

@@ -2,6 +2,7 @@
 package dev.almadia.broker.transport.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
@@ -26,9 +27,25 @@ class HelloRulesTest {
     assertThat(refusal).isNotNull();
     assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
     assertThat(refusal.message())
-        .isEqualTo("Broker 2 runs an older version: install 0.2.0 or later there");
+        .isEqualTo("Broker 2 runs an older version: install 0.7.0 or later there");
     assertThat(rulesOf(1, upgraded).check(rulesOf(2, upgraded).helloTo(1)))
         .isEqualTo(Decision.ok());
+  }
+
+  @Test
+  void aPeerBelowTheFloorIsRefusedEvenByAClusterOfItsOwnLevel() {
+    HelloRules rules = rulesOf(1, Images.formed(2));
+    PeerHello.Builder hello = rulesOf(2, Images.formed(2)).helloTo(1).toBuilder();
+
+    BrokerError refusal =
+        rules.check(hello.setFeatureLevel(FeatureLevels.OLDEST - 1).build()).error();
+
+    assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_VERSION_TOO_OLD);
+    assertThat(refusal.message()).contains(FeatureLevels.firstVersionOf(FeatureLevels.OLDEST));
+    assertThat(rules.levels()).containsExactly(entry(2, FeatureLevels.OLDEST - 1));
+    assertThat(rules.check(hello.setFeatureLevel(FeatureLevels.OLDEST).build()))
+        .isEqualTo(Decision.ok());
+    assertThat(rules.levels()).containsExactly(entry(2, FeatureLevels.OLDEST));
   }
 
   @Test
@@ -57,13 +74,13 @@ class HelloRulesTest {
         .getInitClusterBuilder()
         .setClusterId("c")
         .setFeatureLevel(FeatureLevels.NEWEST)
-        .setFeatureVersion("0.2.0");
+        .setFeatureVersion("0.7.0");
     return Images.apply(MetadataImage.EMPTY, command.build());
   }
 
-  /** As 0.1.0 says it. */
+  /** As the previous release says it. */
   private static PeerHello older(HelloRules rules) {
-    return rules.helloTo(1).toBuilder().clearFeatureLevel().build();
+    return rules.helloTo(1).toBuilder().setFeatureLevel(FeatureLevels.OLDEST).build();
   }
 
   private static HelloRules rulesOf(int brokerId, MetadataImage image) {

@@ -33,7 +33,7 @@ class UpgradePageTest {
 
   @Test
   void namesTheFirstVersionOfEachLevel() throws IOException {
-    for (int level = 0; level <= FeatureLevels.NEWEST; level++) {
+    for (int level = FeatureLevels.OLDEST; level <= FeatureLevels.NEWEST; level++) {
       assertThat(rows("([0-9.]+)[^|]*"))
           .contains(FeatureLevels.firstVersionOf(level) + " " + level);
     }

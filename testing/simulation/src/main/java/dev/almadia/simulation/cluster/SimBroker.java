@@ -242,7 +242,7 @@ public final class SimBroker implements BrokerWatch {
     Defects.Scope scope = process.defects().attach();
     try (scope) {
       life = live(process, store);
-      life.running().start(registration(), store.restore());
+      life.running().start(registration(), store.restore(), life.services().rewinder());
     } catch (RuntimeException | Error e) {
       defect("the start failed", e);
     }

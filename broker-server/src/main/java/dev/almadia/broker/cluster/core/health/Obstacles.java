@@ -3,6 +3,7 @@ package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.internal.v1.Obstacle;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Finding;
@@ -105,7 +106,7 @@ public final class Obstacles {
     return silentVoters.isEmpty()
         ? "start a majority of the brokers, each on the data directory that it last had; if their disks are lost for good: almadia partitions unsafe-recover --help"
         : "start "
-            + ClusterErrors.named(silentVoters).toLowerCase(Locale.ROOT)
+            + lowerCaseNames(silentVoters)
             + " with the right data directory, and check the network;"
             + " if those disks are lost for good: "
             + recover(silentVoters);
@@ -162,6 +163,44 @@ public final class Obstacles {
         brokerId,
         "cannot serve clients: " + why,
         "install that version on broker " + brokerId);
+  }
+
+  /** The broker refuses these peers, because they are older than the previous release. */
+  public static Obstacle ofOldPeers(int brokerId, List<Integer> peers) {
+    return of(
+        STARTING,
+        brokerId,
+        "cannot work with "
+            + lowerCaseNames(peers)
+            + ", whose version is older than "
+            + FeatureLevels.firstVersionOf(FeatureLevels.OLDEST),
+        "an upgrade from that version does not roll: stop all brokers, copy their data directories,"
+            + " and start all with the new version; or start broker "
+            + brokerId
+            + " with its old version again");
+  }
+
+  /** The cluster is below the floor, until these brokers have registered with a newer version. */
+  public static Obstacle ofOldCluster(int brokerId, List<Integer> missing) {
+    if (missing.isEmpty()) {
+      return of(STARTING, brokerId, "waits for the cluster to raise its feature level", WAIT);
+    }
+    return of(
+        STARTING,
+        brokerId,
+        "has the data of an old release, and waits for " + lowerCaseNames(missing),
+        "start every broker with the new version; if one is gone for good,"
+            + " start a broker with its id on an empty data directory");
+  }
+
+  /** The obstacle and its way out, in one line. */
+  public static String withHint(Obstacle obstacle) {
+    return obstacle.getMessage()
+        + (obstacle.getHint().equals(WAIT) ? "" : "; " + obstacle.getHint());
+  }
+
+  private static String lowerCaseNames(List<Integer> brokerIds) {
+    return ClusterErrors.named(brokerIds).toLowerCase(Locale.ROOT);
   }
 
   /** The broker has heard of a change of access, and has not received it in time. */

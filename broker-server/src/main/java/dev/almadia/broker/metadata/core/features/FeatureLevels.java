@@ -12,6 +12,12 @@ public final class FeatureLevels {
   /** Highest level that this software has. */
   public static final int NEWEST = FIRST_VERSIONS.size() - 1;
 
+  /**
+   * The floor: the level of the previous release. A broker refuses peers below it, and serves no
+   * clients while its cluster is below it. So only the features above it need gates.
+   */
+  public static final int OLDEST = 5;
+
   private FeatureLevels() {}
 
   /** First version that has a level; the newest one that is known here for levels that are not. */

@@ -14,6 +14,14 @@ import java.util.List;
 public final class Features {
   private Features() {}
 
+  /**
+   * Whether the cluster has all features that have no gate. Until then, a broker only runs Raft and
+   * registers. It is also false early in a replay of the metadata.
+   */
+  public static boolean reachesFloor(MetadataImage image) {
+    return image.featureLevel() >= FeatureLevels.OLDEST;
+  }
+
   public static boolean isUsed(Feature feature, MetadataImage image) {
     return feature.level() <= image.featureLevel();
   }

@@ -6,12 +6,9 @@ import dev.almadia.broker.cluster.core.health.Obstacles;
 import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.cluster.membership.ClusterBootstrap;
 import dev.almadia.broker.cluster.membership.ClusterMembership;
-import dev.almadia.broker.cluster.membership.DamageReports;
 import dev.almadia.broker.cluster.membership.DiskRollbackHandler;
-import dev.almadia.broker.cluster.membership.LeaderHandover;
-import dev.almadia.broker.cluster.membership.LoneReplicas;
+import dev.almadia.broker.cluster.membership.LevelFloor;
 import dev.almadia.broker.cluster.membership.MetadataRebuild;
-import dev.almadia.broker.cluster.membership.MoveCompletionReports;
 import dev.almadia.broker.cluster.membership.Readiness;
 import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.cluster.membership.UnsupportedReplicas;
@@ -22,37 +19,27 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.repair.DamageTexts;
-import dev.almadia.broker.partition.repair.EntryRepairs;
-import dev.almadia.broker.routing.Loop;
 import dev.almadia.internal.v1.BrokerRegistration;
+import dev.almadia.internal.v1.Obstacle;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.shard.GroupSpec;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.RestoredGroup;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings this broker into its cluster, and then runs its periodic duties: registration, failure
- * detection, disk checks, leader handovers and reports to the metadata leader.
+ * Brings this broker into its cluster, keeps it registered, and knows whether it may serve.
  *
- * <p>The duties run on the timer thread, unless they wait for the disk. Any thread may query the
- * state.
+ * <p>{@link BrokerDuties} takes its turns on the timer thread. Any thread may query the state.
  */
-final class MembershipLoop implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(MembershipLoop.class);
-
-  /** All frequent duties share one timer, because each wake-up of an idle broker costs CPU time. */
-  static final long TURN_MS = 100;
-
-  private static final long DISK_TURN_MS = 1000;
+final class Membership implements Readiness.Facts, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
   private final RunningBroker broker;
   private final BrokerConfig config;
@@ -62,8 +49,7 @@ final class MembershipLoop implements AutoCloseable {
   private final DiskGuard disk;
   private final DiskRollbackHandler rollback;
   private final MetadataRebuild rebuild;
-  private final EntryRepairs repairs;
-  private final LoneReplicas lone;
+  private final LevelFloor floor;
   private final UnsupportedReplicas unsupported;
   private final Readiness readiness;
 
@@ -74,7 +60,7 @@ final class MembershipLoop implements AutoCloseable {
   // Set once by the timer thread, read by any thread.
   private volatile boolean raftStarted;
 
-  /** The components that the duties work on. */
+  /** The components that the membership and the duties work on. */
   record Parts(
       Platform platform,
       PeerConnections peers,
@@ -82,7 +68,7 @@ final class MembershipLoop implements AutoCloseable {
       DiskGuard disk,
       RepairNote repairs) {}
 
-  MembershipLoop(
+  Membership(
       RunningBroker broker, BrokerConfig config, Parts parts, RunningBroker.Restarts restarts) {
     this.broker = broker;
     this.config = config;
@@ -92,7 +78,8 @@ final class MembershipLoop implements AutoCloseable {
     this.disk = parts.disk();
     rollback =
         new DiskRollbackHandler(
-            restarts.empty(), (int) (2L * config.timing().electionTimeoutMs() / DISK_TURN_MS) + 1);
+            restarts.empty(),
+            (int) (2L * config.timing().electionTimeoutMs() / BrokerDuties.DISK_TURN_MS) + 1);
     rebuild =
         new MetadataRebuild(
             broker,
@@ -102,33 +89,16 @@ final class MembershipLoop implements AutoCloseable {
                 partitions::isCaughtUp,
                 partitions::freeze,
                 restarts.withData()));
-    repairs =
-        new EntryRepairs(
+    floor =
+        new LevelFloor(
             broker,
-            new EntryRepairs.Parts(
-                broker.store(),
-                broker.partitions(),
-                peers.forwarder(),
-                peers.directory()::wanted,
-                disk::hasRoomForRepairs),
-            broker.identity(),
-            platform.noteThread());
-    lone = new LoneReplicas(broker, parts.repairs(), partitions::isCaughtUp);
-    unsupported = new UnsupportedReplicas(broker);
-    readiness =
-        new Readiness(
-            config.brokerId(),
-            broker.identity(),
-            new Readiness.Parts(
-                broker::image,
+            new LevelFloor.Parts(
+                broker.router(),
+                broker.forwarder(),
                 partitions::isCaughtUp,
-                this::isRegistered,
-                this::admission,
-                broker::isStopping,
-                disk::checkWrite,
-                unsupported::metadataProblem,
-                this::metadataState,
-                broker.accessWatch()::obstacle));
+                peers.rules().levels()));
+    unsupported = new UnsupportedReplicas(broker);
+    readiness = new Readiness(config.brokerId(), broker.identity(), this, floor);
   }
 
   /**
@@ -161,7 +131,7 @@ final class MembershipLoop implements AutoCloseable {
             restored == null && !isRebuilt ? entered -> openMetadata(entered, null) : null);
     bootstrap = joining;
     peers.directory().learnFrom(joining);
-    ClusterMembership member =
+    membership =
         new ClusterMembership(
             new ClusterMembership.Parts(
                 broker,
@@ -174,105 +144,41 @@ final class MembershipLoop implements AutoCloseable {
               LOG.error("cannot store the cluster id: {}", thrown.getMessage());
               Defects.current().report("the storing of the cluster id", thrown);
             });
-    membership = member;
-    scheduleBlockingDuties();
-    scheduleMemberDuties(joining, member);
-    scheduleDiskDuties(joining);
   }
 
-  LoneReplicas loneReplicas() {
-    return lone;
+  /** Takes the next step of entering the cluster. Timer thread, after the start. */
+  void turn() {
+    joining().turn(isRegistered(), followsMetadataLeader());
+    startRaftWhenAdmitted(joining());
+    Objects.requireNonNull(membership).turn();
+    floor.turn();
   }
 
-  /** These wait for the disk. On the timer thread, a disk that hangs would stop all timeouts. */
-  private void scheduleBlockingDuties() {
-    broker.node().setFull(disk.isLow());
-    repeat(
-        "the check of free space",
-        platform.spaceThread(),
-        TURN_MS,
-        () -> {
-          disk.measureFreeSpace();
-          broker.node().setFull(disk.isLow());
-          broker.securityState().turn();
-        });
-    repeat("the measurement of the disk", platform.spaceThread(), DISK_TURN_MS, disk::measure);
+  private ClusterBootstrap joining() {
+    return Objects.requireNonNull(bootstrap);
   }
 
-  private void scheduleMemberDuties(ClusterBootstrap joining, ClusterMembership member) {
-    LeaderHandover whenDrained = LeaderHandover.toActive(broker, peers.forwarder(), true);
-    LeaderHandover whenFull = LeaderHandover.toActive(broker, peers.forwarder(), false);
-    MoveCompletionReports moves =
-        new MoveCompletionReports(broker, broker.router(), peers.forwarder());
-    repeat(
-        "the membership's turn",
-        platform.timers(),
-        TURN_MS,
-        () -> {
-          peers.detectFailures(
-              rebuild.problem() != null || broker.raft().isBlocked(MetadataImage.METADATA_GROUP));
-          if (Features.isUsed(Feature.SLEEPING_GROUPS, broker.image())) {
-            broker.node().allowSleep();
-          }
-
-          broker.accessWatch().turn();
-          joining.turn(member.isRegistered(), followsMetadataLeader());
-          startRaftWhenAdmitted(joining);
-          member.turn();
-          if (isDrained()) {
-            boolean _ = whenDrained.turn();
-          } else if (disk.isLow() && !broker.isStopping()) {
-            // A leader with free space can still accept records.
-            boolean _ = whenFull.turn();
-          }
-          moves.turn();
-          if (raftStarted) {
-            repairs.turn(joining.metadataLife());
-          }
-          if (!repairs.mayHeal(MetadataImage.METADATA_GROUP)) {
-            rebuild.turn(
-                joining.leaderOfOthers() != 0
-                    ? joining.leaderOfOthers()
-                    : broker.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId(),
-                joining.metadataLife());
-          }
-          lone.turn();
-        });
+  /** The life that the leader expects of the local metadata replica; 0 if unknown. */
+  int metadataLife() {
+    return joining().metadataLife();
   }
 
-  private void scheduleDiskDuties(ClusterBootstrap joining) {
-    DamageReports damage = new DamageReports(broker, broker.leaders()::leaderOf, peers.forwarder());
-    repeat(
-        "the upkeep of the disk",
-        platform.timers(),
-        DISK_TURN_MS,
-        () -> {
-          if (Features.isUsed(Feature.PAYLOAD_FILES, broker.image())) {
-            broker.store().allowNewestFormat();
-          }
-
-          trimMetadataLog();
-          peers.exchangeStatus();
-          handleRollback(joining);
-          damage.turn(
-              partitions.damaged().stream().filter(id -> !repairs.mayHeal(id)).toList(),
-              partitions::isVoting);
-          unsupported.turn(partitions.newer());
-        });
+  /** Whether the local metadata replica is out of service, or cannot read its next entry. */
+  boolean isMetadataDamaged() {
+    return rebuild.problem() != null || broker.raft().isBlocked(MetadataImage.METADATA_GROUP);
   }
 
-  /** Keeps the newest entries, so that a broker that was away briefly needs no checkpoint. */
-  private void trimMetadataLog() {
-    GroupView view = broker.node().view(MetadataImage.METADATA_GROUP);
-    int kept = platform.metadataEntriesKept();
-    if (view != null && view.leads() && view.commitIndex() - view.firstIndex() > 2L * kept) {
-      broker.node().advanceLogStart(MetadataImage.METADATA_GROUP, view.commitIndex() - kept);
-    }
+  /** Takes the next step of replacing the local metadata replica, if it needs one. Timer thread. */
+  void rebuildMetadata() {
+    int leader = joining().leaderOfOthers();
+    rebuild.turn(
+        leader != 0 ? leader : broker.router().leaderOf(MetadataImage.METADATA_GROUP).brokerId(),
+        metadataLife());
   }
 
-  private static void repeat(
-      String name, ScheduledExecutorService thread, long pauseMs, Runnable turn) {
-    Loop.every(name, thread, pauseMs, turn).startNow();
+  /** Logs the replicas that need a newer version. Timer thread. */
+  void reportUnsupported() {
+    unsupported.turn(partitions.newer());
   }
 
   /**
@@ -288,8 +194,9 @@ final class MembershipLoop implements AutoCloseable {
     }
   }
 
-  /** Acts when another broker has reported that this disk was rolled back. */
-  private void handleRollback(ClusterBootstrap joining) {
+  /** Acts when another broker has reported that this disk was rolled back. Timer thread. */
+  void handleRollback() {
+    ClusterBootstrap joining = joining();
     Decision<Ok> admission = joining.admission();
     if (admission.isRefused()) {
       peers.exchange().refused(admission.error());
@@ -328,7 +235,8 @@ final class MembershipLoop implements AutoCloseable {
     return view != null && view.leaderId() != 0 && broker.isReachable(view.leaderId());
   }
 
-  private Obstacles.Metadata metadataState() {
+  @Override
+  public Obstacles.Metadata metadata() {
     ClusterBootstrap joining = bootstrap;
     GroupView view = broker.node().view(MetadataImage.METADATA_GROUP);
     List<Integer> voters =
@@ -351,15 +259,47 @@ final class MembershipLoop implements AutoCloseable {
         (told == null ? config.network().internalListen() : told).toString());
   }
 
-  private boolean isRegistered() {
+  @Override
+  public boolean isRegistered() {
     ClusterMembership member = membership;
     return member != null && member.isRegistered();
   }
 
-  private Decision<Ok> admission() {
+  @Override
+  public Decision<Ok> admission() {
     Decision<Ok> ownDisk = peers.exchange().checkOwnDisk();
     ClusterBootstrap joining = bootstrap;
     return ownDisk.isRefused() || joining == null ? ownDisk : joining.admission();
+  }
+
+  @Override
+  public MetadataImage image() {
+    return broker.image();
+  }
+
+  @Override
+  public boolean isCaughtUp() {
+    return partitions.isCaughtUp();
+  }
+
+  @Override
+  public boolean isStopping() {
+    return broker.isStopping();
+  }
+
+  @Override
+  public Decision<Ok> checkDisk() {
+    return disk.checkWrite();
+  }
+
+  @Override
+  public @Nullable String newerMetadata() {
+    return unsupported.metadataProblem();
+  }
+
+  @Override
+  public @Nullable Obstacle outdatedAccess() {
+    return broker.accessWatch().obstacle();
   }
 
   /** Keeps links to all known brokers, if Raft has started. */
