@@ -6,9 +6,6 @@ import type { Log } from './log';
 import { Chunk, nameOf, Owned } from './owned';
 import { type ReadRecord, recordsOf } from './records';
 
-export const CREDIT_BYTES = 16n << 20n;
-// The part of it that one partition may take, so that its backlog holds up no other.
-export const PARTITION_CREDIT_BYTES = 4n << 20n;
 // Used credit is granted again in pieces of this size.
 const GRANT_BYTES = 512n << 10n;
 const COMMIT_OFFSETS_MAX = 5_000;
@@ -33,7 +30,6 @@ export class Assignment {
   /** Revoked partitions whose last commit waits for the output. */
   private readonly leaving = new Set<Owned>();
   private owedBytes = 0n;
-  private hasPartitionCredit = false;
 
   constructor(
     private readonly log: Log,
@@ -44,7 +40,6 @@ export class Assignment {
   handle({ opened, assigned, committed, records, seeked, revoking, revoked, progress, dataLoss, partitionError }: pb.ConsumeResponse) {
     const part = records ?? seeked ?? revoking ?? revoked ?? progress ?? dataLoss ?? partitionError;
     const owned = this.sessions.get(part?.partitionSessionId ?? 0n);
-    if (opened) this.hasPartitionCredit = opened.partitionCreditBytes > 0n;
     if (opened?.isNewMember) this.lose(this.detached());
     if (assigned) this.assign(assigned);
     if (committed) this.confirm(committed);
@@ -252,7 +247,6 @@ export class Assignment {
     this.owned.set(nameOf(source), owned);
     this.sessions.set(sessionId, Object.assign(owned, { sessionId, sent: start, committed: start }));
     owned.end = Math.max(owned.end, Number(highWatermark));
-    if (!this.hasPartitionCredit) this.credit(sessionId, PARTITION_CREDIT_BYTES);
     if (owned.isMuted) this.say({ pause: { partitionSessionIds: [sessionId] } });
     if (owned.received !== start) this.readFrom(owned, owned.received);
     this.lineUp(owned);

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calls and streams to any broker that answers.
+import { addAbortListener, setMaxListeners } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
 import { Addresses, CHECK_MS } from './addresses';
 import { Bell, within } from './bell';
-import { type AlmadiaError, make, ofCall } from './errors';
+import { type AlmadiaError, cancelledCall, make, ofCall } from './errors';
 import { ClusterServiceService } from './generated/v1';
 import { Ledger } from './ledger';
 import { Log, SLOW_MS } from './log';
 import { type Check, checkOptions, DURATION, FLAG, mustBe, TEXT } from './options';
 import { Rules } from './rules';
+import { VersionCheck } from './version';
 
 // Brokers wait up to 5 s for a leader, and a commit up to 5 s more for its partitions.
 export const ATTEMPT_MS = 15_000;
@@ -117,7 +119,9 @@ export class Connection {
   private readonly channels = new Map<string, grpc.Client>();
   /** The streams that a broker has answered and that have not ended, with that broker. */
   private readonly served = new Map<object, string>();
-  private readonly probes = new Set<grpc.ClientUnaryCall>();
+  /** Cancels the calls that the client has begun by itself. */
+  private readonly closing = new AbortController();
+  private readonly versionCheck = new VersionCheck();
   readonly addresses: Addresses;
 
   constructor(
@@ -129,6 +133,7 @@ export class Connection {
     this.addresses = new Addresses(servers, (server, answered) => void this.probe(server, answered).catch(() => {}));
     this.credentials = credentialsOf(options);
     this.timeoutMs = options.timeoutMs ?? 60_000;
+    setMaxListeners(0, this.closing.signal);
   }
 
   /** The deadline of a call that begins now. */
@@ -185,6 +190,11 @@ export class Connection {
     const headers = await this.headers(Math.min(deadline, performance.now() + ATTEMPT_MS));
     if (!headers) throw noToken();
     const server = this.addresses.choose();
+    const obstacle = this.versionCheck.isDueFor(method.path) && (await this.checkVersion(server, headers, deadline));
+    if (obstacle) {
+      if (obstacle.isTemporary) this.leave(server);
+      throw obstacle;
+    }
     const call = this.channel(server).makeBidiStreamRequest(method.path, method.requestSerialize, method.responseDeserialize, headers);
     call.write(first);
     call.once('data', () => {
@@ -209,7 +219,7 @@ export class Connection {
 
   close(): void {
     this.isClosed = true;
-    for (const probe of this.probes) probe.cancel();
+    this.closing.abort();
     for (const channel of this.channels.values()) channel.close();
   }
 
@@ -233,7 +243,25 @@ export class Connection {
     const headers = await this.headers(deadline);
     const server = this.addresses.choose();
     if (!headers) return { error: noToken(), server };
-    if (signal?.aborted) return { error: make('The call was cancelled', 'CANCELLED').withOutcome(false), server };
+    const obstacle = this.versionCheck.isDueFor(method.path) && (await this.checkVersion(server, headers, deadline, signal));
+    if (obstacle) return { error: obstacle, server };
+    if (signal?.aborted) return { error: cancelledCall(), server };
+    return this.send(server, { ...method, requestSerialize: () => data }, request, headers, { deadline, signal });
+  }
+
+  private checkVersion(server: string, headers: grpc.Metadata, end: number, signal?: AbortSignal): Promise<AlmadiaError | undefined> {
+    const deadline = Math.min(end, performance.now() + Math.min(ATTEMPT_MS, this.timeoutMs));
+    const ask = () => this.send(server, ClusterServiceService.getServerInfo, {}, headers, { deadline, signal: this.closing.signal });
+    return this.versionCheck.obstacle(server, deadline, ask, signal);
+  }
+
+  private send<Request, Answer>(
+    server: string,
+    { path, requestSerialize, responseDeserialize }: Method<Request, Answer>,
+    request: Request,
+    headers: grpc.Metadata,
+    { deadline, signal }: { deadline: number; signal?: AbortSignal },
+  ): Promise<{ answer: Answer } | { error: AlmadiaError; server: string }> {
     const options = { deadline: Date.now() + deadline - performance.now() };
     return new Promise((resolve) => {
       const cancel = () => call.cancel();
@@ -246,15 +274,7 @@ export class Connection {
         if (!error) this.addresses.answered(server);
         resolve(error ? { error, server } : { answer: answer as Answer });
       };
-      const call = this.channel(server).makeUnaryRequest(
-        method.path,
-        () => data,
-        method.responseDeserialize,
-        request,
-        headers,
-        options,
-        end,
-      );
+      const call = this.channel(server).makeUnaryRequest(path, requestSerialize, responseDeserialize, request, headers, options, end);
       signal?.addEventListener('abort', cancel);
     });
   }
@@ -276,10 +296,10 @@ export class Connection {
     const { path, requestSerialize, responseDeserialize } = ClusterServiceService.getServerInfo;
     const options = { deadline: Date.now() + CHECK_MS };
     const call = this.channel(server).makeUnaryRequest(path, requestSerialize, responseDeserialize, {}, headers, options, (_, info) => {
-      this.probes.delete(call);
+      listener[Symbol.dispose]();
       if (info) answered(info.clusterId);
     });
-    this.probes.add(call);
+    const listener = addAbortListener(this.closing.signal, () => call.cancel());
   }
 
   private channel(server: string): grpc.Client {

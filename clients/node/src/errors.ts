@@ -89,6 +89,11 @@ export function refusal(text: string, reason: string, metadata: AlmadiaError['me
   return make(text, code, reason, { ...metadata, outcome: 'NOT_APPLIED' });
 }
 
+/** The error of a call whose signal has aborted before it was sent. */
+export function cancelledCall(): AlmadiaError {
+  return make('The call was cancelled', 'CANCELLED').withOutcome(false);
+}
+
 export function ofFailure(failure: Failure): AlmadiaError {
   return make(failure.message, status[failure.code], failure.reason, failure.metadata);
 }

@@ -226,7 +226,7 @@ export class Lane {
     }
     this.partitions = Math.max(this.partitions, partitions);
     this.epoch = producerEpoch;
-    this.maxBatchBytes = Number(maxBatchBytes) || 1 << 20;
+    this.maxBatchBytes = Number(maxBatchBytes);
     this.obstacle = undefined;
     this.backlog.changes.ring();
     // A stream that opens the name must begin right behind what the partitions remember. One that attaches may begin later.

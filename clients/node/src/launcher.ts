@@ -7,7 +7,6 @@ import { Bell } from './bell';
 // The process bounds its own waits, and its error says more. This is for one that hangs.
 const ANSWER_MS = 300_000;
 const STOP_MS = 30_000;
-const USAGE_EXIT_CODE = 2;
 
 export class Launcher {
   private readonly child: ChildProcessWithoutNullStreams;
@@ -21,7 +20,6 @@ export class Launcher {
   constructor(
     private readonly subject: string,
     words: string[],
-    private readonly usageAdvice = '',
   ) {
     this.child = spawn(process.env.ALMADIA || 'almadia', words);
     this.child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -75,7 +73,6 @@ export class Launcher {
     const line = this.lines.shift();
     if (line) return JSON.parse(line);
     await this.stop();
-    const advice = this.child.exitCode === USAGE_EXIT_CODE ? this.usageAdvice : '';
-    throw new Error(`${this.subject} ${failure}${isInTime ? '' : ` within ${ANSWER_MS / 1000} s`}: ${this.said}${advice}`);
+    throw new Error(`${this.subject} ${failure}${isInTime ? '' : ` within ${ANSWER_MS / 1000} s`}: ${this.said}`);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps a consumer in its group, beside the program's loop. So a slow record costs it no partition.
 import { randomUUID } from 'node:crypto';
-import { Assignment, CREDIT_BYTES, PARTITION_CREDIT_BYTES } from './assignment';
+import { Assignment } from './assignment';
 import { Bell } from './bell';
 import { Checkpoints, type FailedOutput } from './checkpoints';
 import type { Connection } from './connection';
@@ -9,6 +9,9 @@ import type { AlmadiaError } from './errors';
 import * as pb from './generated/v1';
 import { Link } from './link';
 
+const CREDIT_BYTES = 16n << 20n;
+// The part of it that one partition may take, so that its backlog holds up no other.
+const PARTITION_CREDIT_BYTES = 4n << 20n;
 export const TICK_MS = 250;
 export const COMMIT_MS = 1_000;
 const HEARTBEAT_MS = 1_000;
@@ -41,7 +44,6 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
   private running?: Promise<void>;
   /** Set once it leaves. */
   private endTime?: number;
-  private heartbeatMs = Infinity;
   private heartbeatTime = 0;
   private tickTime = 0;
   private commitTime = 0;
@@ -99,7 +101,7 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
   }
 
   protected async open() {
-    [this.silentMs, this.heartbeatMs] = [0, Infinity];
+    this.silentMs = 0;
     const stream = await this.connection.stream(pb.ConsumerServiceService.consume, { open: this.opening }, this.deadline);
     stream.send({ credit: pb.ConsumeCredit.create({ bytes: CREDIT_BYTES }) });
     return stream;
@@ -160,9 +162,8 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
     this.changed.ring();
   }
 
-  private opened({ sessionTimeoutMs, missingTopics }: pb.ConsumeOpened): void {
+  private opened({ missingTopics }: pb.ConsumeOpened): void {
     this.openedTime = performance.now();
-    if (sessionTimeoutMs) this.heartbeatMs = Math.min(HEARTBEAT_MS, sessionTimeoutMs / 4);
     if (missingTopics.length > 0) this.connection.log.warn(`the group waits for topics that do not exist: ${missingTopics}`);
   }
 
@@ -175,7 +176,7 @@ export class Membership extends Link<pb.ConsumeRequest, pb.ConsumeResponse> {
       this.recover(this.connection.unanswered(this.stream.server, `${this.stream.server} does not answer`, 'UNAVAILABLE'));
       return;
     }
-    if (now >= this.heartbeatTime + this.heartbeatMs) {
+    if (now >= this.heartbeatTime + Math.min(HEARTBEAT_MS, this.opening.sessionTimeoutMs / 4)) {
       this.heartbeatTime = now;
       this.say({ heartbeat: { stalled: this.assignment.stopped().length > 0 } });
     }

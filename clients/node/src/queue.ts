@@ -137,12 +137,6 @@ export function settlement(record: LeasedRecord, action: Action, options?: Relea
   };
 }
 
-/** Whether the cluster is too old for POSTPONE. */
-function isUnknownAction({ action }: pb.Settlement, result: Result): boolean {
-  if (action !== pb.SettleAction.SETTLE_ACTION_POSTPONE || !(result instanceof AlmadiaError)) return false;
-  return result.reason === 'FEATURE_NOT_ENABLED' || (result.code === 'INVALID_ARGUMENT' && result.metadata.field === 'action');
-}
-
 function mayRetry(error: AlmadiaError, failures: number): boolean {
   // A broker that was cut off may not know a new group yet, so others are asked too.
   return error.isTemporary || (error.reason === 'QUEUE_NOT_FOUND' && failures < 2);
@@ -261,7 +255,7 @@ export class Queue {
       while (due.length > 0) {
         const part = due.splice(0, CALL_RECORDS_MAX);
         const batch = part.map((at) => settlements[at]);
-        for (const [index, result] of (await this.settleOrRelease(batch, deadline, control)).entries()) {
+        for (const [index, result] of (await this.settleOnce(batch, deadline, control)).entries()) {
           const at = part[index];
           results[at] = result;
           if (!(result instanceof AlmadiaError)) continue;
@@ -278,24 +272,6 @@ export class Queue {
       due = again;
       await sleep(pause, undefined, { signal }).catch(() => {});
     }
-  }
-
-  /** An old broker refuses a whole call with POSTPONE. Each call tries it, because the cluster may have been upgraded. */
-  private async settleOrRelease(settlements: pb.Settlement[], deadline: number, control: Control): Promise<Result[]> {
-    const results = await this.settleOnce(settlements, deadline, control);
-    const refused = results.find((result, at) => isUnknownAction(settlements[at], result));
-    if (!refused) return results;
-    this.connection.log.once(
-      'postpone',
-      'The cluster cannot postpone jobs yet, so they are released and their deliveries count. Upgrade it',
-    );
-    const due = [...results.keys()].filter((at) => results[at] === refused || isUnknownAction(settlements[at], results[at]));
-    const { SETTLE_ACTION_POSTPONE, SETTLE_ACTION_RELEASE } = pb.SettleAction;
-    const older = due
-      .map((at) => settlements[at])
-      .map((each) => (each.action === SETTLE_ACTION_POSTPONE ? { ...each, action: SETTLE_ACTION_RELEASE } : each));
-    for (const [index, result] of (await this.settleOnce(older, deadline, control)).entries()) results[due[index]] = result;
-    return results;
   }
 
   private async settleOnce(settlements: pb.Settlement[], deadline: number, { transaction, signal, onFailure }: Control): Promise<Result[]> {

@@ -27,24 +27,17 @@ interface Caller {
 
 interface Lookup {
   startTime: number;
-  /** Undefined if the broker is too old to tell. */
-  answer: Promise<pb.GetRecordRulesResponse | undefined>;
+  answer: Promise<pb.GetRecordRulesResponse>;
 }
 
-function objectionTo(dueTime: number, topic: string, rules?: pb.GetRecordRulesResponse): string | undefined {
-  if (rules && !rules.scheduled)
+function objectionTo(dueTime: number, topic: string, rules: pb.GetRecordRulesResponse): string | undefined {
+  if (!rules.scheduled)
     return `No queue group of '${topic}' is scheduled, so the record would be delivered at once. Set config.scheduled of its group`;
-  if (rules && rules.retentionTimeMs > 0 && dueTime >= Date.now() + Number(rules.retentionTimeMs)) {
+  if (rules.retentionTimeMs > 0 && dueTime >= Date.now() + Number(rules.retentionTimeMs)) {
     const cause = `Topic '${topic}' removes records after ${rules.retentionTimeMs} ms, before this one is due`;
     return `${cause}. ${RETENTION_ADVICE}`;
   }
   return undefined;
-}
-
-function idWarningOf(topic: string, { dedupAwaitsUpgrade }: pb.GetRecordRulesResponse): string {
-  return dedupAwaitsUpgrade
-    ? `The dedup.window of topic '${topic}' removes no duplicates of this package yet. Run \`almadia cluster upgrade finish\``
-    : `Topic '${topic}' has no dedup.window, so record ids remove no duplicates. Set config.dedupWindowMs of the topic`;
 }
 
 export class Rules {
@@ -88,10 +81,7 @@ export class Rules {
 
   private lookUp(topic: string, deadline: number): Lookup {
     const startTime = performance.now();
-    const answer = this.connection.call(pb.ProducerServiceService.getRecordRules, { topic }, deadline).catch((error) => {
-      if (error instanceof AlmadiaError && error.code === 'UNIMPLEMENTED') return undefined;
-      throw error;
-    });
+    const answer = this.connection.call(pb.ProducerServiceService.getRecordRules, { topic }, deadline);
     const lookup = { startTime, answer };
     this.lookups.set(topic, lookup);
     setTimeout(() => this.lookups.get(topic) === lookup && this.lookups.delete(topic), CACHE_MS).unref();
@@ -102,8 +92,9 @@ export class Rules {
     this.windows.add(topic);
     setTimeout(() => this.windows.delete(topic), CACHE_MS).unref();
     const deadline = performance.now() + Math.min(ID_LOOKUP_MS, this.connection.timeoutMs);
+    const warning = `Topic '${topic}' has no dedup.window, so record ids remove no duplicates. Set config.dedupWindowMs of the topic`;
     const checked: Promise<unknown> = within((this.lookups.get(topic) ?? this.lookUp(topic, deadline)).answer, deadline)
-      .then((answer) => answer?.value?.dedupWindowMs === 0n && this.connection.log.once(`ids ${topic}`, idWarningOf(topic, answer.value)))
+      .then((answer) => answer?.value.dedupWindowMs === 0n && this.connection.log.once(`ids ${topic}`, warning))
       .catch(() => {}) // The send itself reports what is wrong with the broker or the topic.
       .finally(() => this.pending.delete(checked));
     this.pending.add(checked);

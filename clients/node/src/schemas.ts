@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns JSON into keys and values with the schema registry, and back.
-import type { Connection, Method } from './connection';
+import type { Connection } from './connection';
 import { AlmadiaError, refusal } from './errors';
 import * as pb from './generated/v1';
 import { between, checkOptions, FLAG, isFields, TEXT } from './options';
@@ -68,12 +68,11 @@ export async function encodeAll(
   do {
     request.json = texts.slice(data.length, endOfPart(sizes, data.length));
     if (hasOrigins) request.origins = { items: origins.slice(data.length, data.length + request.json.length) };
-    const answer = await call(connection, SCHEMAS.encode, request).catch((error) => {
+    const answer = await connection.call(SCHEMAS.encode, request).catch((error) => {
       if (error instanceof AlmadiaError && error.metadata.record)
         error.metadata.record = String(Number(error.metadata.record) + data.length);
       throw error;
     });
-    if (hasOrigins && !answer.originsUsed) throw lacking('encoding of decoded records', '0.5.0');
     checkProgress(answer.data.length, request.json.length);
     data.push(...answer.data);
     request.version = answer.version;
@@ -100,7 +99,7 @@ export async function decodeAll(connection: Connection, records: ReadRecord[], o
 
 async function decodePart(connection: Connection, request: pb.DecodeRequest): Promise<DecodedRecord[]> {
   try {
-    const { records } = await call(connection, SCHEMAS.decode, request);
+    const { records } = await connection.call(SCHEMAS.decode, request);
     checkProgress(records.length, request.records.length);
     return records.map(({ key, value }) => ({ key: dataOf(key), value: dataOf(value) }));
   } catch (error) {
@@ -129,18 +128,4 @@ function endOfPart(sizes: number[], start: number): number {
 function checkProgress(answered: number, asked: number): void {
   if (answered > asked || (answered === 0 && asked > 0))
     throw refusal(`The server gave ${answered} results for ${asked} items`, 'INTERNAL', {}, 'INTERNAL');
-}
-
-async function call<Request, Answer>(connection: Connection, method: Method<Request, Answer>, request: Request): Promise<Answer> {
-  try {
-    return await connection.call(method, request);
-  } catch (error) {
-    if (!(error instanceof AlmadiaError) || error.code !== 'UNIMPLEMENTED' || error.reason) throw error;
-    throw lacking('schema registry', '0.4.0');
-  }
-}
-
-function lacking(what: string, version: string): AlmadiaError {
-  const text = `The server has no ${what}: it needs version ${version} or later`;
-  return refusal(text, 'FEATURE_NOT_ENABLED', { feature: 'schemas' }, 'UNIMPLEMENTED');
 }

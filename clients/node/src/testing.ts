@@ -49,8 +49,7 @@ export async function startBroker(...flags: string[]): Promise<DevBroker> {
 
 /** Runs `almadia chaos cluster`, which has three brokers by default. It finds the command as `startBroker` does. */
 export async function startCluster(...flags: string[]): Promise<DevCluster> {
-  const advice = 'Check the flags, and that `almadia --version` is 0.5.0 or newer: older ones lack `chaos cluster`';
-  const launcher = new Launcher('the cluster', ['chaos', 'cluster', ...flags], advice);
+  const launcher = new Launcher('the cluster', ['chaos', 'cluster', ...flags]);
   const cluster: DevCluster = {
     ...(await launcher.addresses<Addresses & { httpUrls: string[] }>()),
     isolate: (broker) => launcher.ask(`isolate ${broker}`),

@@ -40,9 +40,9 @@ test('a cluster that dies fails the waiting commands', async (context) => {
   await Promise.all([assert.rejects(cluster.kill(8), /`kill 8`: out of memory/), assert.rejects(cluster.heal(), /is stopped/)]);
 });
 
-test('an old or missing command gets advice', async (context) => {
+test('a command that does not start shows its error, and a missing one gets advice', async (context) => {
   useScript(context);
-  await assert.rejects(startCluster('--old'), /did not start: unknown command.*0\.5\.0 or newer/s);
+  await assert.rejects(startCluster('--wrong'), /did not start: unknown flag/);
   useScript(context, 'missing');
   await assert.rejects(startCluster(), /ENOENT.*set ALMADIA/);
 });

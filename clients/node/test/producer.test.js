@@ -109,8 +109,8 @@ test('a producer with keys goes on when its only partition has forgotten it', as
 });
 
 /** A client of a broker whose streams the test answers. */
-async function scripted(context, options, names = ['produceStream', 'getRecordRules']) {
-  const fake = await fakeServer(context, pb.ProducerServiceService, names);
+async function scripted(context, options) {
+  const fake = await fakeServer(context, pb.ProducerServiceService, ['produceStream', 'getRecordRules']);
   const client = clientFor(context, fake.address, options);
   async function open(fields) {
     const [call] = await fake.next('produceStream');
@@ -118,7 +118,7 @@ async function scripted(context, options, names = ['produceStream', 'getRecordRu
     const next = async () => (await messages.next()).value[0];
     const write = (answer) => call.write(pb.ProduceStreamResponse.create(answer));
     const request = (await next()).open;
-    write({ opened: { partitions: 1, producerEpoch: 1n, topicId: 1n, ...fields } });
+    write({ opened: { partitions: 1, producerEpoch: 1n, topicId: 1n, maxBatchBytes: 1n << 20n, ...fields } });
     const batch = async () => (await next()).batch;
     async function ack() {
       const { batchId, batch: sent } = await batch();
@@ -232,9 +232,9 @@ test('a delay is refused only by fresh rules', async (context) => {
   await Promise.all([rules({ scheduled: true, retentionTimeMs: 3_600_000n }), late]);
 });
 
-test('an old broker gets ids and delays unchecked, and a wrong header gets a warning', async (context) => {
-  const { client, open } = await scripted(context, {}, ['produceStream']);
-  const first = stored(client.send('t', 'x', { recordId: 'a', delayMs: 1000 }));
+test('a wrong time in a header gets one warning for each kind', async (context) => {
+  const { client, open } = await scripted(context);
+  const first = stored(client.send('t', 'x', { key: 'k' }));
   const stream = await open();
   await Promise.all([first, stream.ack()]);
   for (const time of [Date.now(), 1_700_000_000, 1_700_000_001, '1700000000000.5'])

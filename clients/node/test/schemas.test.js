@@ -18,7 +18,7 @@ async function registry(context, failures = 0) {
         return answer(statusOf('UNAVAILABLE', 'NO_LEADER', { retry_class: 'BACKOFF' }));
       if (json.includes('bad')) return answer(statusOf('INVALID_ARGUMENT', 'SCHEMA_MISMATCH', { record: String(json.indexOf('bad')) }));
       const data = json.slice(0, ANSWERED_MAX).flatMap((text) => (text === 'mute' ? [] : [Buffer.from(text)]));
-      answer(null, EncodeResponse.create({ data, subject: 's', version: 3, originsUsed: topic !== 'old' }));
+      answer(null, EncodeResponse.create({ data, subject: 's', version: 3 }));
     },
     decode({ topic, records, messageName }, answer) {
       if (records.some(({ value }) => value.length > 2 << 20)) return answer(statusOf('INVALID_ARGUMENT', 'BATCH_TOO_LARGE'));
@@ -49,14 +49,13 @@ test('a mismatch names its position in the whole list', async (context) => {
   assert.deepEqual(encodes.map(String), ['t,,0,1', 't,,3,2']);
 });
 
-test('a decoded value keeps its origin or is refused', async (context) => {
+test('a decoded value keeps its origin', async (context) => {
   const [{ client, seen }, large] = [await registry(context), 'x'.repeat(600_000)];
   const [{ value }] = await client.decode([recordOf('t', '1')], { messageName: 'B' });
   await client.encode('t', [large, { ...value, json: large }]);
   await client.encode('t', [value], { version: 2 });
   assert.deepEqual(seen, ['0 ', '1 B', '0 B']);
   await assert.rejects(client.encode('t', [{ ...value, json: null }]), TypeError);
-  await assert.rejects(client.encode('old', [value]), /0\.5\.0 or later/);
 });
 
 test('an answer without results is an error', async (context) => {
@@ -80,9 +79,4 @@ test('a record that fits into no request fails alone', async (context) => {
 test('records of several topics keep their order', async (context) => {
   const decoded = await (await registry(context)).client.decode([recordOf('a', '1'), recordOf('b', '2'), recordOf('a', '3')]);
   assert.equal(String(decoded.map(({ value }) => value.json)), 'a 1,b 2,a 3');
-});
-
-test('a broker without a registry says which version has one', async (context) => {
-  const { address } = await fakeServer(context, SchemaServiceService, []);
-  await assert.rejects(clientFor(context, address).encode('t', ['1']), { reason: 'FEATURE_NOT_ENABLED', text: /0\.4\.0/ });
 });

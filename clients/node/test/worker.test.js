@@ -3,7 +3,7 @@
 const assert = require('node:assert/strict');
 const { EventEmitter, once } = require('node:events');
 const pb = require('almadia/v1');
-const { clientFor, closedPort, fakeServer, statusOf, test } = require('./support');
+const { clientFor, closedPort, fakeServer, test } = require('./support');
 
 const CALLS = ['receive', 'settle'];
 const never = () => new Promise(() => {});
@@ -93,18 +93,6 @@ test('untilEmpty goes on while jobs wait', async (context) => {
   const { running, receive } = await scripted(context, String, { name: 'mailer' });
   for (const reason of ['WAITING', 'PAUSED', 'CAUGHT_UP']) assert.equal((await receive(reason)).worker, 'mailer');
   await running;
-});
-
-test('an old broker gets a release in place of a postponement', async (context) => {
-  const handle = (job) => job.lease === 'b' || job.postpone({ delayMs: 500 });
-  const { client, running, receive, settle, finish } = await scripted(context, handle, { concurrency: 2 });
-  for (const _ of 'ab') {
-    await receive(['a', 'b']);
-    assert.equal(await settle(() => statusOf('INVALID_ARGUMENT', 'INVALID_ARGUMENT', { field: 'action' })), 'POSTPONE a 500,ACCEPT b');
-    assert.equal(await settle(), 'RELEASE a 500,ACCEPT b');
-  }
-  await finish(running);
-  assert.match(client.warnings.join('\n'), /^.*cannot postpone.*$/);
 });
 
 test('a failure keeps its causes, and is cut to valid text', async (context) => {

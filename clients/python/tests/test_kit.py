@@ -35,9 +35,9 @@ def test_each_fault_is_one_command_and_a_refused_one_fails_alone(commands: pathl
         "chaos cluster --brokers 2", "kill 9", "isolate 2", "split 1 2,3", "delay 2 200ms", "lose-answers 1", "pause 1"]
 
 
-def test_an_old_command_gets_the_version_that_is_needed(commands: pathlib.Path) -> None:
-    with pytest.raises(RuntimeError, match="(?s)did not start: unknown command.*0.5.0 or newer"):
-        DevCluster("--old")
+def test_a_command_that_does_not_start_shows_its_error(commands: pathlib.Path) -> None:
+    with pytest.raises(RuntimeError, match="did not start: unknown flag"):
+        DevCluster("--wrong")
 
 
 def test_a_silent_cluster_is_stopped(commands: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -198,7 +198,7 @@ class Scripted(stubs.ConsumerServiceServicer):
         if (refusals := self.refusals) > 0:
             self.refusals = refusals - 1
             context.abort(grpc.StatusCode.UNAVAILABLE, "not up yet")
-        yield pb.ConsumeResponse(opened={"session_timeout_ms": 1000})
+        yield pb.ConsumeResponse(opened={})
         yield pb.ConsumeResponse(assigned={"partition_session_id": 1, "source": {"topic": "t"}})
         yield from self.messages
         for request in requests:

@@ -110,18 +110,18 @@ def test_each_waiting_send_fails_at_its_own_deadline_and_the_wait_is_logged(monk
 
 
 class Broker(stubs.ProducerServiceServicer):
-    """It acknowledges no batch of the topic `stuck`. Without rules it is one of 0.3.0."""
+    """It acknowledges no batch of the topic `stuck`."""
 
     def __init__(self):
-        self.rules, self.rule_calls, self.records, self.results = None, 0, queue.SimpleQueue(), None
+        self.rules, self.rule_calls, self.records, self.results = {}, 0, queue.SimpleQueue(), None
 
     def GetRecordRules(self, request, context):
         self.rule_calls += 1
-        return pb.GetRecordRulesResponse(**self.rules) if self.rules else context.abort(grpc.StatusCode.UNIMPLEMENTED, "no such method")
+        return pb.GetRecordRulesResponse(**self.rules)
 
     def ProduceStream(self, requests, context):
         topic = next(requests).open.topic
-        yield pb.ProduceStreamResponse(opened={"partitions": 1, "producer_epoch": 1})
+        yield pb.ProduceStreamResponse(opened={"partitions": 1, "producer_epoch": 1, "max_batch_bytes": 1 << 20})
         for request in requests:
             for record in request.batch.batch.records.records:
                 self.records.put(record)
@@ -153,7 +153,8 @@ def test_a_batch_that_a_refusal_leaves_in_doubt_is_not_numbered_anew():
             next(requests)
             self.rule_calls += 1
             positions = [{"partition": 0}, {"partition": 1, "last_sequence": 2 * (self.rule_calls > 1)}]
-            yield pb.ProduceStreamResponse(opened={"partitions": 2, "producer_epoch": self.rule_calls, "positions": positions})
+            yield pb.ProduceStreamResponse(opened={"partitions": 2, "producer_epoch": self.rule_calls, "positions": positions,
+                                                   "max_batch_bytes": 1 << 20})
             first, _ = next(requests), next(requests)
             abort(context, grpc.StatusCode.INVALID_ARGUMENT, "RECORD_TOO_LARGE", batch_id=str(first.batch.batch_id))
 
@@ -196,7 +197,8 @@ def test_a_delay_is_refused_only_after_a_fresh_answer(broker):
         broker.client.send("t", "", delay=61)
 
 
-def test_an_old_broker_takes_ids_and_times_unchecked(broker, caplog):
+def test_an_id_and_a_time_that_the_topic_honours_get_no_warning(broker, caplog):
+    broker.rules = {"dedup_window_ms": 1, "scheduled": True, "retention_time_ms": -1}
     broker.client.send("t", "", record_id="a", deliver_at=datetime.datetime(2100, 1, 1, tzinfo=datetime.timezone.utc)).result()
     assert (broker.records.get().headers[0].value, caplog.text) == (b"4102444800000", "")
 

@@ -17,7 +17,7 @@ ANSWERED_MAX = 7_000
 class Registry(stubs.SchemaServiceServicer):
     def __init__(self):
         self.encodes, self.failures = [], 0
-        self.origins, self.knows_origins = [], True
+        self.origins = []
 
     def Encode(self, request, context):
         self.encodes.append((request.topic, request.subject, request.version, len(request.json)))
@@ -26,8 +26,7 @@ class Registry(stubs.SchemaServiceServicer):
         if "bad" in request.json:
             abort(context, grpc.StatusCode.INVALID_ARGUMENT, "SCHEMA_MISMATCH", record=str(list(request.json).index("bad")))
         self.origins += [(each.schema_id, each.message_name) for each in request.origins.items]
-        return pb.EncodeResponse(data=[each.encode() for each in request.json[:ANSWERED_MAX] if each != "mute"], subject="s", version=3,
-                                 origins_used=self.knows_origins)
+        return pb.EncodeResponse(data=[each.encode() for each in request.json[:ANSWERED_MAX] if each != "mute"], subject="s", version=3)
 
     def Decode(self, request, context):
         if request.ByteSize() > 2 << 20:
@@ -60,17 +59,14 @@ def test_a_mismatch_names_its_position_in_the_whole_list(registry):
     assert (raised.value.metadata["record"], [each[3] for each in registry.encodes]) == ("2", [1, 2])
 
 
-def test_a_decoded_value_keeps_its_origin_or_is_refused(registry):
+def test_a_decoded_value_keeps_its_origin(registry):
     [(_, value)] = registry.client.decode([record("t", "1")], message_name="B")
-    assert (value, value.message_name) == ((1, "t 1", None), "B")
+    assert value == almadia.DecodedData(1, "t 1", None, message_name="B")
     registry.client.encode("t", ["x" * 600_000, value._replace(json="x" * 600_000)])
     registry.client.encode("t", [value], version=2)
     assert registry.origins == [(0, ""), (1, "B"), (0, "B")]
     with pytest.raises(TypeError, match="not decoded"):
         registry.client.encode("t", [value._replace(json=None)])
-    registry.knows_origins = False
-    with pytest.raises(almadia.InvalidRequestError, match=r"0\.5\.0 or later"):
-        registry.client.encode("t", [value])
 
 
 def test_an_answer_without_results_is_an_error(registry):
@@ -86,7 +82,7 @@ def test_documents_are_a_list_of_texts(registry, documents):
 
 def test_a_record_that_fits_into_no_request_fails_alone(registry):
     decoded = registry.client.decode([record("t", "x" * (3 << 20))] + [record("t", str(each)) for each in range(12_000)])
-    assert decoded[0] == (None, (0, None, "BATCH_TOO_LARGE"))
+    assert decoded[0] == (None, (0, None, "BATCH_TOO_LARGE", None))
     assert [each.value.json for each in decoded[1:]] == [f"t {each}" for each in range(12_000)]
 
 
@@ -97,9 +93,3 @@ def test_asyncio_decodes_records_of_several_topics_in_their_order(registry):
             return await client.decode([record(topic, value.decode()) for topic, value in zip("aba", values)])
 
     assert [each.value.json for each in asyncio.run(main())] == ["a 1", "b 2", "a 3"]
-
-
-def test_a_broker_without_a_registry_says_which_version_has_one():
-    with serving(stubs.add_SchemaServiceServicer_to_server, stubs.SchemaServiceServicer()) as address, almadia.Client(address) as client:
-        with pytest.raises(almadia.InvalidRequestError, match=r"0\.4\.0 or later \(FEATURE_NOT_ENABLED\)"):
-            client.encode("t", ["1"])

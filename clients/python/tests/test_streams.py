@@ -81,7 +81,7 @@ def test_closing_raises_the_failure_of_a_dropped_producer_and_few_are_kept(clien
 class Acknowledging(stubs.ProducerServiceServicer):
     def ProduceStream(self, requests: Iterator[Any], context: object) -> Iterator[pb.ProduceStreamResponse]:
         next(requests)
-        yield pb.ProduceStreamResponse(opened={"partitions": 1, "producer_epoch": 1})
+        yield pb.ProduceStreamResponse(opened={"partitions": 1, "producer_epoch": 1, "max_batch_bytes": 1 << 20})
         for _ in requests:
             yield pb.ProduceStreamResponse(ack={"results": [{"record_count": 1}]})
 

@@ -80,16 +80,6 @@ def test_jobs_that_wait_keep_a_run_until_empty_going():
         script.receive(CAUGHT_UP)
 
 
-def test_an_old_broker_gets_a_release_for_a_postponement(caplog):
-    with working(lambda job: worker.stop() or job.lease == "a" and job.postpone(1.5), concurrency=2) as (script, worker):
-        script.receive(leases("ab"))
-        request, answer = script.take("Settle")
-        answer(lambda context: abort(context, grpc.StatusCode.INVALID_ARGUMENT, "INVALID_ARGUMENT"))
-        assert script.settle({}, {}) == ["RELEASE a", "ACCEPT b"]
-    assert request.settlements[0] == pb.Settlement(lease="a", action=pb.SETTLE_ACTION_POSTPONE, delay_ms=1500)
-    assert script.settlements[0].delay_ms == 1500 and caplog.text.count("too old to postpone") == 1
-
-
 @both
 def test_a_job_beyond_its_time_limit_is_released_once(kind):
     with working(hanging(kind, begun := queue.SimpleQueue()), kind, job_timeout=0.05, until_empty=True) as (script, worker):

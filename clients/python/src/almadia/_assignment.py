@@ -16,9 +16,6 @@ from .errors import AlmadiaError
 from .v1 import consume_pb2 as pb
 from .v1.record_pb2 import Position
 
-CREDIT_BYTES = 16 << 20
-# The part of it that one partition may take, so that its backlog holds up no other.
-PARTITION_CREDIT_BYTES = 4 << 20
 # Used credit is granted again in pieces of this size.
 GRANT_BYTES = 512 << 10
 COMMIT_OFFSETS_MAX = 5000
@@ -40,13 +37,12 @@ class Assignment:
         """The partitions that may have a chunk to give, in the order of their turns."""
         self._released: list[Owned] = []
         """The revoked partitions that the program has let go, until their last commits are sent."""
-        self._owed_bytes, self._has_partition_credit = 0, False
+        self._owed_bytes = 0
 
     def handle(self, kind: str, part: Any) -> bool:
         """Takes a message of the broker. Returns whether it has taken a partition away that the program had not released."""
         owned = self._sessions.get(getattr(part, "partition_session_id", 0))
         if kind == "opened":
-            self._has_partition_credit = part.partition_credit_bytes > 0
             if part.is_new_member:
                 self.lose(self.detached())
         elif kind == "assigned":
@@ -95,8 +91,6 @@ class Assignment:
             self.changes[owned] = None
         owned.session_id, owned.sent, owned.committed = assigned.partition_session_id, start, start
         self._sessions[owned.session_id], owned.end = owned, max(owned.end, assigned.high_watermark)
-        if not self._has_partition_credit:
-            self._say(credit=pb.ConsumeCredit(partition_session_id=owned.session_id, bytes=PARTITION_CREDIT_BYTES))
         if owned.is_muted:
             self._say(pause=pb.ConsumePause(partition_session_ids=[owned.session_id]))
         if owned.received != start:

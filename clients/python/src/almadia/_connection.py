@@ -20,7 +20,8 @@ from . import _process, errors
 from ._addresses import CHECK_SECONDS, Addresses
 from ._ledger import Ledger
 from ._rules import Rules
-from ._steps import Steps, Wait
+from ._steps import Steps, Wait, run
+from ._version import GET_SERVER_INFO, VersionCheck
 from .errors import AlmadiaError
 from .v1.cluster_service_pb2 import GetServerInfoResponse
 
@@ -91,6 +92,7 @@ class Connection:
         self.epochs: dict[str, int] = {}
         """The transactional producers that this client has taken over."""
         self.addresses, self.rules, self.ledger = Addresses(servers, self._probe), Rules(self), Ledger()
+        self.version_check = VersionCheck(self.error_of)
         self._tls, self._token = tls, token
         self._channels: dict[str, grpc.Channel] = {}
         self.calls: dict[object, Any] = {}
@@ -104,24 +106,24 @@ class Connection:
         """Whether any connection has worked, which shows that the addresses and the TLS settings fit."""
         self._slow_log_time = -math.inf
 
-    def begin(self, owner: object, start: Callable[[grpc.Channel], Any]) -> tuple[str, Any]:
-        """Starts a call at the present broker. The owner removes it from `calls` when it has ended."""
+    def begin(self, owner: object) -> tuple[str, grpc.Channel]:
+        """Chooses the broker of a call. The owner removes itself from `calls` when the call has ended."""
         with _process.lock:
             if self.is_closed:
                 raise ValueError("the client is closed")
             _process.prepare_call()
             server = self.addresses.choose()
             channel, self.calls[owner] = self._channel_to(server), None
-        try:
-            call = self.calls[owner] = start(channel)
-        except BaseException:
-            del self.calls[owner]
-            raise
-        return server, call
+        return server, channel
 
     @property
     def server(self) -> str:
         return self.addresses.present
+
+    @property
+    def check_seconds(self) -> float:
+        """How long a broker may take to tell its version."""
+        return min(ATTEMPT_SECONDS, self.timeout)
 
     def _channel_to(self, server: str) -> grpc.Channel:
         if server not in self._channels:
@@ -139,7 +141,7 @@ class Connection:
                 answered(GetServerInfoResponse.FromString(call.result()).cluster_id)
 
         if not self.is_closed:
-            ask = self._channel_to(server).unary_unary("/almadia.v1.ClusterService/GetServerInfo")
+            ask = self._channel_to(server).unary_unary(GET_SERVER_INFO)
             self._probes.add(call := ask.future(b"", CHECK_SECONDS, self._last_headers))
             call.add_done_callback(end)
 
@@ -157,8 +159,8 @@ class Connection:
 
     def _leave_parent(self) -> object:
         """In a forked child: forgets what is the parent's. Returns what must not be freed."""
-        inherited = self._channels, self.calls, self._probes
-        self._channels, self.calls, self._probes = {}, {}, set()
+        inherited = self._channels, self.calls, self._probes, self.version_check.pending
+        self._channels, self.calls, self._probes, self.version_check.pending = {}, {}, set(), {}
         for child in self.children - _process.producers:
             child._leave_parent()
         return inherited
@@ -209,8 +211,12 @@ class Connection:
         data, owner, error = request.SerializeToString(), object(), None
         while True:
             seconds, headers = min(ATTEMPT_SECONDS + wait, max(0.1, deadline - time.monotonic())), self.headers()
-            server, call = self.begin(owner, lambda channel: channel.unary_unary(f"/almadia.v1.{method}").future(data, seconds, headers))
+            # The version check takes the place of an attempt. ClusterService is exempt, because operators need it during an upgrade.
+            is_check, call = self.version_check.is_due and not method.startswith("ClusterService/"), None
+            server, channel = self.begin(owner)
             try:
+                call = self.calls[owner] = (self.version_check.ask(server, channel, headers, min(seconds, self.check_seconds)) if is_check
+                                            else channel.unary_unary(f"/almadia.v1.{method}").future(data, seconds, headers))
                 if slow_time < math.inf:
                     yield Wait(call, slow_time - time.monotonic())
                     if time.monotonic() >= slow_time and (error or not call.done()):
@@ -219,12 +225,15 @@ class Connection:
                 if not call.done():
                     yield Wait(call)
             finally:
-                call.cancel()
+                if call is not None and not is_check:
+                    call.cancel()
                 self.calls.pop(owner, None)
             if call.code() == grpc.StatusCode.OK:
                 self.answered(server)
-                return answer.FromString(call.result())
-            error = self.error_of(call, server)
+                if not is_check:
+                    return answer.FromString(call.result())
+            if (error := self.version_check.obstacle(server, call) if is_check else self.error_of(call, server)) is None:
+                continue
             if error.code == "DEADLINE_EXCEEDED" and not error.reason:
                 error = self.unanswered(server, error.message).with_outcome(error.outcome == "UNKNOWN")
             is_in_doubt |= error.outcome == "UNKNOWN"
@@ -282,10 +291,12 @@ class Stream:
         self._is_woken = False
         self.is_served = False
         """Whether the broker has answered, and the call has not ended."""
+        self._call: Any = None
+        """The thread starts it, after the version check."""
+        self._is_closed = False
         self.send(first)
-        self.server, self._call = connection.begin(self, lambda channel: channel.stream_stream(
-            f"/almadia.v1.{method}", response_deserializer=answer.FromString)(iter(self._outbox.get, None), metadata=headers))
-        threading.Thread(target=self._receive, name="almadia-stream", daemon=True).start()
+        self.server, channel = connection.begin(self)
+        threading.Thread(target=self._receive, args=(channel, method, answer, headers), name="almadia-stream", daemon=True).start()
 
     def send(self, message: Message) -> None:
         self._outbox.put(message.SerializeToString())
@@ -315,15 +326,30 @@ class Stream:
             arrival.set_result(None)
 
     def close(self) -> None:
-        self._call.cancel()
+        with self._lock:
+            self._is_closed = True
+        if self._call is not None:
+            self._call.cancel()
         self._connection.calls.pop(self, None)
         self.finish()
         if self._room:
             self._room.release()
 
-    def _receive(self) -> None:
+    def _start(self, channel: grpc.Channel, method: str, answer: type[Message], headers: list[tuple[str, str]]) -> Steps[None]:
+        if (check := self._connection.version_check).is_due:
+            yield Wait(call := check.ask(self.server, channel, headers, self._connection.check_seconds))
+            if error := check.obstacle(self.server, call):
+                raise error
+        with self._lock:
+            if self._is_closed:
+                raise ValueError("the stream is closed")
+            start = channel.stream_stream(f"/almadia.v1.{method}", response_deserializer=answer.FromString)
+            self._call = start(iter(self._outbox.get, None), metadata=headers)
+
+    def _receive(self, channel: grpc.Channel, method: str, answer: type[Message], headers: list[tuple[str, str]]) -> None:
         end = None
         try:
+            run(self._start(channel, method, answer, headers))
             for message in self._call:
                 if not self.is_served:
                     self.is_served = True
@@ -334,6 +360,8 @@ class Stream:
                     self._room.acquire()
         except grpc.RpcError:
             end = self._connection.error_of(self._call, self.server)
+        except AlmadiaError as obstacle:
+            end = obstacle
         except ValueError as closed:
             end = AlmadiaError(str(closed), "CANCELLED")
         self.is_served = False

@@ -206,7 +206,7 @@ class Lane:
         if answer.HasField("opened"):
             if not self._epoch:
                 self._adopt(answer.opened)
-            self._epoch, self.max_batch_bytes = answer.opened.producer_epoch, answer.opened.max_batch_bytes or 1 << 20
+            self._epoch, self.max_batch_bytes = answer.opened.producer_epoch, answer.opened.max_batch_bytes
             self._batch_bytes = min(BATCH_BYTES, self.max_batch_bytes)
             if self._refusal:
                 self._remove_refused(self._refusal)

@@ -15,18 +15,17 @@ from typing import IO, Any, Sequence, cast
 # The process bounds its own waits, and its error says more. This is for one that hangs.
 ANSWER_SECONDS = 300.0
 STOP_SECONDS = 30.0
-USAGE_EXIT_CODE = 2
 
 
 class Launcher:
     """Any thread."""
 
-    def __init__(self, subject: str, arguments: Sequence[str], usage_advice: str = "") -> None:
+    def __init__(self, subject: str, arguments: Sequence[str]) -> None:
         """Returns when the brokers serve."""
         command = shutil.which(os.environ.get("ALMADIA", "almadia"))
         if command is None:
             raise FileNotFoundError("no `almadia` command: add the package's bin directory to the PATH, or set ALMADIA")
-        self._subject, self._usage_advice = subject, usage_advice
+        self._subject = subject
         self._directory = tempfile.TemporaryDirectory(prefix="almadia-test-")
         self.log = pathlib.Path(self._directory.name, "broker.log")
         with self.log.open("wb") as log:
@@ -69,8 +68,7 @@ class Launcher:
             except queue.Empty:
                 failure += f" within {ANSWER_SECONDS:g} s"
             self._end_process()
-            advice = self._usage_advice if self._process.returncode == USAGE_EXIT_CODE else ""
-            raise RuntimeError(f"{self._subject} {failure}: {self.log.read_text(errors='replace')[-2000:]}{advice}")
+            raise RuntimeError(f"{self._subject} {failure}: {self.log.read_text(errors='replace')[-2000:]}")
         except BaseException:
             self.stop()
             raise

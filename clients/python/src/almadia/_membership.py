@@ -9,7 +9,7 @@ import uuid
 from typing import Any, Callable
 
 from . import errors
-from ._assignment import CREDIT_BYTES, PARTITION_CREDIT_BYTES, Assignment
+from ._assignment import Assignment
 from ._batch import Batch, Sender
 from ._connection import ATTEMPT_SECONDS, LOG, Connection, Stream
 from ._ledger import OutputFailure
@@ -18,6 +18,9 @@ from ._steps import Bell, Steps, Wait, run
 from .errors import AlmadiaError
 from .v1 import consume_pb2 as pb
 
+CREDIT_BYTES = 16 << 20
+# The part of it that one partition may take, so that its backlog holds up no other.
+PARTITION_CREDIT_BYTES = 4 << 20
 TICK_SECONDS = 0.25
 COMMIT_SECONDS = HEARTBEAT_SECONDS = 1.0
 PROGRESS_MS = 1500
@@ -70,7 +73,7 @@ class Membership(Link):
         """It is set when the program has dropped the consumer."""
         self._unread_seconds, self._collect_seconds, self._abandon_deadline = 0.0, COLLECT_SECONDS_MIN, math.inf
         self._must_reopen = self._is_leaving = False
-        self._end_time = self._heartbeat_seconds = math.inf
+        self._end_time, self._heartbeat_seconds = math.inf, min(HEARTBEAT_SECONDS, opening.session_timeout_ms / 4000)
         self._tick_time = self._commit_time = self._heartbeat_time = self.opened_time = self._silent_seconds = 0.0
 
     @property
@@ -219,7 +222,7 @@ class Membership(Link):
 
     def _open(self) -> Steps[Stream]:
         yield from ()
-        self._must_reopen, self._silent_seconds, self._heartbeat_seconds = False, 0.0, math.inf
+        self._must_reopen, self._silent_seconds = False, 0.0
         stream = Stream(self._connection, "ConsumerService/Consume", pb.ConsumeRequest(open=self.opening), pb.ConsumeResponse)
         stream.send(pb.ConsumeRequest(credit=pb.ConsumeCredit(bytes=CREDIT_BYTES)))
         return stream
@@ -262,8 +265,6 @@ class Membership(Link):
 
     def _opened(self, opened: pb.ConsumeOpened) -> None:
         self.opened_time = time.monotonic()
-        if opened.session_timeout_ms:
-            self._heartbeat_seconds = min(HEARTBEAT_SECONDS, opened.session_timeout_ms / 4000)
         if opened.missing_topics:
             LOG.warning("Group %r waits for topics that do not exist: %s", self.opening.group, list(opened.missing_topics))
 

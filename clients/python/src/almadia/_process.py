@@ -26,7 +26,7 @@ SHUTDOWN_SECONDS = 5.0
 # Their names, as Linux cuts them. Python has no other way to see the library's state.
 GRPC_THREADS = {"event_engine", "grpc_global_tim", "timer_manager", "lifeguard", "default-executo", "resolver-execut", "grpc_shutdown"}
 TASKS = pathlib.Path("/proc/self/task")
-# Older versions never close their epoll set, so forked processes would take each other's events. Their poller `poll` shares nothing.
+# gRPC before 1.62 never closes its epoll set, so forked processes would take each other's events. Its poller `poll` shares nothing.
 KEEPS_EPOLL = tuple(map(int, grpc.__version__.split(".")[:2])) < (1, 62)
 # While all calls fail at once, gRPC takes a step towards a new connection only so often. With its default of 5 s, a consumer would notice
 # its broker's return after the resume window. gRPC reads the variable when it starts.

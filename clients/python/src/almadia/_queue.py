@@ -109,7 +109,7 @@ class QueueCore:
         self._connection, self.group, self.topic = connection, group, topic
         self._advice_time, self._settle_seconds = -math.inf, math.inf
         """`_settle_seconds`: a silent broker gets so long, so that a renewal can reach another one within its lease."""
-        self._is_quiet = self._has_warned_of_postpone = False
+        self._is_quiet = False
 
     def _receive(self, max_records: int = 1, *, wait: float = 20) -> Steps[list[LeasedRecord]]:
         """Leases records of one partition. It waits up to `wait` seconds for the first one, and may return none."""
@@ -205,20 +205,8 @@ class QueueCore:
                                                       is_quiet=self._is_quiet, may_retry=lambda *_: False)
             results = [errors.of_failure(result.failure) if result.HasField("failure") else result.receipt for result in answer.results]
         except AlmadiaError as error:
-            if error.reason == "INVALID_ARGUMENT" and any(each.action == pb.SETTLE_ACTION_POSTPONE for each in settlements):
-                return (yield from self._release_instead(settlements, deadline))
             results = [error] * len(settlements)
         # A broker that is cut off from the leaders still answers, with a failure for each lease.
         if any(isinstance(result, AlmadiaError) and _may_retry(result, 0) for result in results):
             self._connection.leave(server)
         return results
-
-    def _release_instead(self, settlements: list[pb.Settlement], deadline: float) -> Steps[list[bytes | AlmadiaError]]:
-        """A cluster below feature level 3 has refused the whole call."""
-        if not self._has_warned_of_postpone:
-            self._has_warned_of_postpone = True
-            LOG.warning("The cluster is too old to postpone jobs of queue group %r. They are released with their delay, which counts as a "
-                        "delivery; see `almadia cluster upgrade status`", self.group)
-        releases = [pb.Settlement(lease=each.lease, action=pb.SETTLE_ACTION_RELEASE, delay_ms=each.delay_ms, reason="postponed")
-                    if each.action == pb.SETTLE_ACTION_POSTPONE else each for each in settlements]
-        return (yield from self._settle_once(releases, b"", deadline))

@@ -19,8 +19,6 @@ CACHE_SECONDS = 60
 # The check of an id leads only to a warning, so it must not hold a send up for long.
 ID_CHECK_SECONDS = 2.0
 TOPICS_MAX = 10_000
-# A broker of 0.3.0 cannot tell.
-UNCHECKED = GetRecordRulesResponse(dedup_window_ms=1, scheduled=True, retention_time_ms=-1)
 RETENTION_ADVICE = "name the queue group in the topic's retention.group, or raise its retention.time"
 
 Delay = float | datetime.timedelta | None
@@ -93,9 +91,8 @@ class Rules:
             return
         if not rules.dedup_window_ms:
             self._id_check_times[topic] = math.inf
-            cause = ("its dedup.window applies to this producer only after `almadia cluster upgrade finish`" if rules.dedup_awaits_upgrade
-                     else "it has no dedup.window. Set one with `almadia topics alter`, or as dedup_window_ms in its config")
-            LOG.warning("Record ids remove no duplicates in topic %r, because %s", topic, cause)
+            LOG.warning("Record ids remove no duplicates in topic %r, because it has no dedup.window. Set one with `almadia topics alter`, "
+                        "or as dedup_window_ms in its config", topic)
 
     def _cached(self, topic: str) -> GetRecordRulesResponse | None:
         end, rules = self._known.get(topic, (0.0, None))
@@ -107,9 +104,7 @@ class Rules:
                 "ProducerService/GetRecordRules", GetRecordRulesRequest(topic=topic), GetRecordRulesResponse,
                 max(0.1, deadline - time.monotonic()), may_retry=lambda error, _: may_retry and error.is_temporary)
         except AlmadiaError as error:
-            if error.code != "UNIMPLEMENTED":
-                raise error.with_outcome(False) from error.__cause__
-            rules = UNCHECKED
+            raise error.with_outcome(False) from error.__cause__
         self._known[topic] = time.monotonic() + CACHE_SECONDS, rules
         return rules
 

@@ -3,10 +3,8 @@
 
 from typing import Any, Iterable, NamedTuple, Sequence
 
-from google.protobuf.message import Message
-
 from . import errors
-from ._connection import Connection, M
+from ._connection import Connection
 from ._records import Record
 from ._steps import Steps
 from .v1 import schema_service_pb2 as pb
@@ -24,24 +22,8 @@ class DecodedData(NamedTuple):
     json: str | None
     error: str | None
     """Why `json` is None."""
-
-    @property
-    def message_name(self) -> str | None:
-        """The full name of the Protobuf message."""
-        return getattr(self, "_message_name", None)
-
-
-class _DecodedMessage(DecodedData):
-    """Keeps the name outside the tuple, because programs unpack three items."""
-
-    def _named(self, name: str | None) -> "_DecodedMessage":
-        self._message_name = name
-        return self
-
-    def _replace(self, **changes: Any) -> "_DecodedMessage":
-        return super()._replace(**changes)._named(self.message_name)
-
-    __replace__ = _replace
+    message_name: str | None = None
+    """The full name of the Protobuf message."""
 
 
 class DecodedRecord(NamedTuple):
@@ -64,13 +46,11 @@ def encode_all(connection: Connection, request: pb.EncodeRequest, documents: Ite
         request.json[:] = texts[part]
         request.origins.CopyFrom(pb.DocumentOrigins(items=origins[part]))
         try:
-            answer = yield from _call(connection, "Encode", request, pb.EncodeResponse)
+            answer = yield from connection.call("SchemaService/Encode", request, pb.EncodeResponse)
         except errors.AlmadiaError as error:
             if "record" in error.metadata:
                 error.metadata["record"] = str(int(error.metadata["record"]) + len(data))
             raise
-        if origins and not answer.origins_used:
-            raise _lacking("encoding of decoded records", "0.5.0")
         _check_progress(len(answer.data), len(request.json))
         data += answer.data
         if len(data) == len(texts):
@@ -95,7 +75,7 @@ def decode_all(connection: Connection, given: Iterable[Record], message_name: st
 
 def _decode_part(connection: Connection, request: pb.DecodeRequest) -> Steps[list[DecodedRecord]]:
     try:
-        answer = yield from _call(connection, "Decode", request, pb.DecodeResponse)
+        answer = yield from connection.call("SchemaService/Decode", request, pb.DecodeResponse)
     except errors.AlmadiaError as error:
         # A topic can hold a record that fits into no request.
         if len(request.records) > 1 or error.reason != "BATCH_TOO_LARGE":
@@ -107,8 +87,7 @@ def _decode_part(connection: Connection, request: pb.DecodeRequest) -> Steps[lis
 
 
 def _data_of(data: pb.DecodedData) -> DecodedData:
-    items = data.schema_id, data.json or None, data.error or None
-    return _DecodedMessage(*items)._named(data.message_name) if data.message_name else DecodedData(*items)
+    return DecodedData(data.schema_id, data.json or None, data.error or None, data.message_name or None)
 
 
 def _list_of(kind: type | tuple[type, ...], given: Any, advice: str) -> list[Any]:
@@ -132,17 +111,3 @@ def _end_of_part(sizes: Sequence[int], start: int) -> int:
 def _check_progress(answered: int, asked: int) -> None:
     if answered > asked or (asked and not answered):
         raise errors.make(f"The server gave {answered} results for {asked} items", "INTERNAL", "INTERNAL", outcome="NOT_APPLIED")
-
-
-def _call(connection: Connection, method: str, request: Message, answer: type[M]) -> Steps[M]:
-    try:
-        return (yield from connection.call(f"SchemaService/{method}", request, answer))
-    except errors.AlmadiaError as error:
-        if error.code != "UNIMPLEMENTED" or error.reason:
-            raise
-        raise _lacking("schema registry", "0.4.0") from None
-
-
-def _lacking(what: str, version: str) -> errors.AlmadiaError:
-    return errors.make(f"The server has no {what}: it needs version {version} or later", "UNIMPLEMENTED", "FEATURE_NOT_ENABLED",
-                       feature="schemas", outcome="NOT_APPLIED")

@@ -41,8 +41,7 @@ class DevCluster(_Brokers):
     """
 
     def __init__(self, *flags: str) -> None:
-        advice = "Check the flags, and that `almadia --version` is 0.5.0 or newer: older ones lack `chaos cluster`"
-        super().__init__(Launcher("the cluster", ["chaos", "cluster", *flags], advice))
+        super().__init__(Launcher("the cluster", ["chaos", "cluster", *flags]))
         self.http_urls: list[str] = self._launcher.addresses["httpUrls"]
 
     def isolate(self, broker: int) -> None:
