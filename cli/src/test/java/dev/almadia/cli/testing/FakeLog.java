@@ -196,6 +196,12 @@ public final class FakeLog {
                   .build());
           return;
         }
+        if (message.hasBundle()) {
+          for (var batch : message.getBundle().getBatchesList()) {
+            onNext(ProduceStreamRequest.newBuilder().setBatch(batch).build());
+          }
+          return;
+        }
         if (breakStreams) {
           ended = true;
           out.onError(Status.UNAVAILABLE.asRuntimeException());

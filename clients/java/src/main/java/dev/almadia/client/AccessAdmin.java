@@ -46,7 +46,6 @@ import dev.almadia.v1.SetSecurityModeResponse;
 import dev.almadia.v1.WhoAmIRequest;
 import dev.almadia.v1.WhoAmIResponse;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 
@@ -109,10 +108,7 @@ public final class AccessAdmin {
             .build());
   }
 
-  /**
-   * As above, for a caller with a host or a subject, or for one of Kafka's operations. Brokers
-   * before 0.4.0 ignore those three.
-   */
+  /** As above, for a caller with a host or a subject, or for one of Kafka's operations. */
   public ExplainAccessResponse explain(ExplainAccessRequest request) {
     return read(AccessServiceGrpc.getExplainAccessMethod(), request);
   }
@@ -157,9 +153,8 @@ public final class AccessAdmin {
         .getPasswordNamesList();
   }
 
-  /** Lists Kafka's ACLs of a principal, or all if it is empty. Brokers before 0.3.0 have none. */
+  /** Lists Kafka's ACLs of a principal, or all if it is empty. */
   public List<Acl> acls(String principal) {
-    try {
       return Pages.readAll(
           token ->
               read(
@@ -167,12 +162,6 @@ public final class AccessAdmin {
                   ListAclsRequest.newBuilder().setPrincipal(principal).setPageToken(token).build()),
           ListAclsResponse::getAclsList,
           ListAclsResponse::getNextPageToken);
-    } catch (AlmadiaException e) {
-      if (e.code() == Status.Code.UNIMPLEMENTED) {
-        return List.of();
-      }
-      throw e;
-    }
   }
 
   /** Adds and removes Kafka's ACLs, all or none. */

@@ -139,15 +139,8 @@ public final class Admin {
     return calls.write(TopicServiceGrpc.getCreateTopicMethod(), request, timeout).getTopic();
   }
 
-  /**
-   * Creates a topic from the object store, as {@code restore_from} says. Brokers before 0.3.0 would
-   * create an empty one, so they are not asked.
-   */
+  /** Creates a topic from the object store, as {@code restore_from} says. */
   public CreateTopicResponse restoreTopic(CreateTopicRequest request) {
-    if (!serverInfo().getFeaturesList().contains("object-store")) {
-      throw new IllegalStateException(
-          "a restore needs brokers of version 0.3.0 and a finished upgrade");
-    }
     return calls.write(TopicServiceGrpc.getCreateTopicMethod(), request, timeout);
   }
 
@@ -218,7 +211,7 @@ public final class Admin {
         ATTEMPT);
   }
 
-  /** Returns the defaults that new topics take. Brokers up to 0.5.0 answer with UNIMPLEMENTED. */
+  /** Returns the defaults that new topics take. */
   public TopicDefaults topicDefaults() {
     return calls
         .read(

@@ -2,14 +2,11 @@
 package dev.almadia.client;
 
 import dev.almadia.internal.v1.OpaqueProduceRequest;
-import dev.almadia.v1.Latest;
-import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Record;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any broker serves any call, so one address is enough. With several, the client fails over to
  * the next. Connections open on first use, are pinged every 10 s while calls are in flight, and
  * accept messages up to 16 MiB.
+ *
+ * <p>The brokers must be of this client's release or a later one. Otherwise all calls but those of
+ * {@code ClusterService} fail with VERSION_TOO_OLD.
  */
 public final class AlmadiaClient implements AutoCloseable {
   private final ClientOptions options;
@@ -188,28 +188,13 @@ public final class AlmadiaClient implements AutoCloseable {
   /**
    * Begins a transaction. Transactions reuse each other's streams and handles, so a loop needs no
    * setup of its own.
-   *
-   * @throws AlmadiaException FEATURE_NOT_ENABLED if the cluster's upgrade is not finished
    */
   public Transaction transaction(TransactionOptions wanted) {
     return Transaction.begin(transactionCalls, wanted);
   }
 
-  private int partitionsOf(String topic) {
-    try {
-      return admin().getTopic(topic).getPartitions();
-    } catch (AlmadiaException e) {
-      if (e.code() != Status.Code.NOT_FOUND) {
-        throw e;
-      }
-      // A broker before 0.4.0 may not know a new topic yet. This call lets it catch up.
-      Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
-      return admin().resolveOffsets(topic, List.of(), latest).size();
-    }
-  }
-
   private Producer stagingProducer(ProducerPool.Key key) {
-    int partitions = partitionsOf(key.topic());
+    int partitions = admin().getTopic(key.topic()).getPartitions();
     // The transaction traces its records, whose futures never complete.
     Producer producer = producer(key.topic(), key.options(), SafeTracer.NONE, null);
     producer.core().setPartitions(partitions);
@@ -287,7 +272,7 @@ public final class AlmadiaClient implements AutoCloseable {
   /**
    * Appends one batch and waits for the result. Retries on the next broker only if the batch was
    * certainly not applied. A batch for several partitions fails unless all its parts are stored. If
-   * {@code require_all_parts} is false, or unset before 0.7.0, check each result instead.
+   * {@code require_all_parts} is false, check each result instead.
    *
    * @throws AlmadiaException on failure, with the write's outcome
    */

@@ -96,7 +96,7 @@ public final class AlmadiaException extends RuntimeException {
   }
 
   /**
-   * The retry class that the broker sent. Older brokers send none; the client then uses its own
+   * The retry class that the broker sent. If it sent none, the class comes from this client's
    * table of reasons. Unspecified if the error has no reason.
    */
   public RetryClass retryClass() {

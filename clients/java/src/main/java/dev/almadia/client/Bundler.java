@@ -7,10 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Gathers the batches of one ProduceStream in bundles. Under the producer's lock, except for {@link
- * #allow}.
- */
+/** Gathers the batches of one ProduceStream in bundles. Under the producer's lock. */
 final class Bundler {
   /** The brokers' limit. */
   private static final int BATCHES_MAX = 256;
@@ -28,16 +25,8 @@ final class Bundler {
 
   private long waitingBytes;
 
-  // Written on a gRPC thread, read under the producer's lock.
-  private volatile boolean isAllowed;
-
   Bundler(Consumer<OpaqueProduceStreamRequest> stream) {
     this.stream = stream;
-  }
-
-  /** Notes whether the broker accepts bundles. If not, each batch leaves at once. */
-  void allow(boolean isAccepted) {
-    isAllowed = isAccepted;
   }
 
   /** The batch may wait for others until {@link #flush}. */
@@ -48,7 +37,7 @@ final class Bundler {
     }
     waiting.add(batch);
     waitingBytes += bytes;
-    if (!isAllowed || waitingBytes >= BYTES_MAX || waiting.size() == BATCHES_MAX) {
+    if (waitingBytes >= BYTES_MAX || waiting.size() == BATCHES_MAX) {
       flush();
     }
   }

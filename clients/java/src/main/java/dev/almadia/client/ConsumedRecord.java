@@ -25,12 +25,6 @@ public record ConsumedRecord(
     long assignment,
     Record record,
     String transactionId) {
-  /** A record without a transaction, as released with 0.1.0. */
-  public ConsumedRecord(
-      String topic, int partition, long offset, long appendTimeMs, long assignment, Record record) {
-    this(topic, partition, offset, appendTimeMs, assignment, record, "");
-  }
-
   TopicPartition source() {
     return TopicPartition.newBuilder().setTopic(topic).setPartition(partition).build();
   }

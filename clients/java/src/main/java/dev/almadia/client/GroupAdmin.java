@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CommittedOffset;
 import dev.almadia.v1.DeleteGroupRequest;
 import dev.almadia.v1.DeleteOffsetsRequest;
-import dev.almadia.v1.ErrorReason;
-import dev.almadia.v1.Failure;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetCommittedOffsetsResponse;
 import dev.almadia.v1.GetGroupRequest;
 import dev.almadia.v1.GetGroupResponse;
-import dev.almadia.v1.GetServerInfoRequest;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.GroupSummary;
@@ -27,7 +23,6 @@ import dev.almadia.v1.ResetOffsetsResponse;
 import dev.almadia.v1.ResumeGroupRequest;
 import dev.almadia.v1.TopicPartition;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -39,19 +34,6 @@ import java.util.List;
 public final class GroupAdmin {
   private static final int PAGE_SIZE = 1_000;
   private static final Duration ATTEMPT = Duration.ofSeconds(5);
-
-  /** Feature of clusters that reset a group once for each request id. */
-  private static final String REQUEST_IDS = "reset-request-ids";
-
-  private static final Failure NO_REQUEST_IDS =
-      Failure.newBuilder()
-          .setCode(Status.Code.UNIMPLEMENTED.value())
-          .setReason(Reasons.name(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED))
-          .setMessage(
-              "The cluster does not support reset request ids yet: finish its upgrade to 0.2.0 or"
-                  + " later, or leave the id out")
-          .putMetadata("feature", REQUEST_IDS)
-          .build();
 
   private final UnaryCalls calls;
   private final Duration timeout;
@@ -153,39 +135,22 @@ public final class GroupAdmin {
   }
 
   /**
-   * Sets committed offsets, even while the group is running. If the cluster supports request ids,
-   * the call is retried after a lost response and takes effect only once. That requires a finished
-   * upgrade to version 0.2 or later.
+   * Sets committed offsets, even while the group is running. The call is retried after a lost
+   * response, and takes effect only once.
    *
    * @param request {@code validate_only} only reports the changes; a missing {@code request_id} is
    *     generated
    * @return the changes; {@code done_before} is set if an earlier attempt's response was lost
-   * @throws AlmadiaException on failure, with the outcome; FEATURE_NOT_ENABLED if the request has
-   *     an id and the cluster does not support ids
+   * @throws AlmadiaException on failure, with the outcome
    */
   public ResetOffsetsResponse reset(ResetOffsetsRequest request) {
     var method = GroupServiceGrpc.getResetOffsetsMethod();
-    if (request.getValidateOnly() && (request.getRequestId().isEmpty() || knowsRequestIds())) {
+    if (request.getValidateOnly()) {
       return read(method, request);
     }
-    if (!request.getValidateOnly() && knowsRequestIds()) {
-      String id =
-          request.getRequestId().isEmpty() ? ProducerContext.randomName() : request.getRequestId();
-      return calls.writeOnce(
-          method, request.toBuilder().setRequestId(id).build(), timeout, ATTEMPT);
-    }
-    if (!request.getRequestId().isEmpty()) {
-      // An old broker would ignore the id, and reset again when the call is repeated.
-      throw AlmadiaException.ofPart(NO_REQUEST_IDS, Outcome.NOT_APPLIED, "ResetOffsets", "");
-    }
-    return calls.write(method, request, timeout);
-  }
-
-  private boolean knowsRequestIds() {
-    return read(
-            ClusterServiceGrpc.getGetServerInfoMethod(), GetServerInfoRequest.getDefaultInstance())
-        .getFeaturesList()
-        .contains(REQUEST_IDS);
+    String id =
+        request.getRequestId().isEmpty() ? ProducerContext.randomName() : request.getRequestId();
+    return calls.writeOnce(method, request.toBuilder().setRequestId(id).build(), timeout, ATTEMPT);
   }
 
   /**

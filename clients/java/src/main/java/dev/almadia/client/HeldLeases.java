@@ -175,9 +175,6 @@ final class HeldLeases {
 
   private synchronized void answered(Lane lane, List<Sent> batch, List<SettleResult> results) {
     lane.isCalling = false;
-    if (maybeReleaseInstead(batch, results)) {
-      return;
-    }
     AlmadiaException passing = null;
     for (int i = 0; i < batch.size(); i++) {
       SettleResult result = results.get(i);
@@ -193,21 +190,6 @@ final class HeldLeases {
     } else {
       endRetries(lane);
     }
-  }
-
-  /** Replaces each POSTPONE that a cluster of 0.3.0 has refused. The whole batch is sent again. */
-  private boolean maybeReleaseInstead(List<Sent> batch, List<SettleResult> results) {
-    boolean isRefused = false;
-    for (int i = 0; i < batch.size(); i++) {
-      Sent sent = batch.get(i);
-      if (sent.settlement().getAction() == SettleAction.SETTLE_ACTION_POSTPONE
-          && Settlements.mayRefusePostpone(results.get(i))) {
-        sent.lease().settlement = Settlements.asRelease(sent.settlement());
-        callbacks.add(queue::warnCannotPostpone);
-        isRefused = true;
-      }
-    }
-    return isRefused;
   }
 
   private void backOff(Lane lane, AlmadiaException failure) {

@@ -80,10 +80,7 @@ public final class Job {
     return leased.getDeliveryCount();
   }
 
-  /**
-   * Whether the record has failed before, and is dead if it fails again. Always false with brokers
-   * of 0.3.0.
-   */
+  /** Whether the record has failed before, and is dead if it fails again. */
   public boolean isLastDelivery() {
     return leased.getLastDelivery();
   }
@@ -166,8 +163,7 @@ public final class Job {
 
   /**
    * Has the record delivered again after a delay of up to 7 days, because its work cannot be done
-   * now. The delivery does not count. A cluster of 0.3.0 gets {@link #release(Duration)} instead,
-   * which is logged.
+   * now. The delivery does not count.
    *
    * @throws AlmadiaException INVALID_ARGUMENT if retention would remove the record first
    */

@@ -24,7 +24,6 @@ import java.util.List;
  * the client's timeout, and throws {@link AlmadiaException} on failure.
  */
 public final class MirrorAdmin {
-  private static final NewerService SERVICE = new NewerService("mirrors", "mirrors");
   private static final Duration PROMOTION_DEFAULT = Duration.ofMinutes(1);
 
   private final UnaryCalls calls;
@@ -39,19 +38,17 @@ public final class MirrorAdmin {
   public CreateMirrorResponse create(CreateMirrorRequest request) {
     return request.getValidateOnly()
         ? read(MirrorServiceGrpc.getCreateMirrorMethod(), request)
-        : SERVICE.call(
-            () -> calls.write(MirrorServiceGrpc.getCreateMirrorMethod(), request, timeout));
+        : calls.write(MirrorServiceGrpc.getCreateMirrorMethod(), request, timeout);
   }
 
   /** Changes the fields that the request sets. */
   public UpdateMirrorResponse update(UpdateMirrorRequest request) {
-    return SERVICE.call(() ->
-        calls.writeOnce(MirrorServiceGrpc.getUpdateMirrorMethod(), request, timeout, timeout));
+    return calls.writeOnce(MirrorServiceGrpc.getUpdateMirrorMethod(), request, timeout, timeout);
   }
 
   /** Deletes a mirror. Its promoted topics stay. */
   public void delete(DeleteMirrorRequest request) {
-    SERVICE.call(() -> calls.write(MirrorServiceGrpc.getDeleteMirrorMethod(), request, timeout));
+    var unused = calls.write(MirrorServiceGrpc.getDeleteMirrorMethod(), request, timeout);
   }
 
   /** All mirrors, by name. */
@@ -93,11 +90,10 @@ public final class MirrorAdmin {
     Duration wait =
         request.getWaitMs() > 0 ? Duration.ofMillis(request.getWaitMs()) : PROMOTION_DEFAULT;
     Duration limit = request.getForce() ? timeout : timeout.plus(wait);
-    return SERVICE.call(
-        () -> calls.writeOnce(MirrorServiceGrpc.getPromoteTopicsMethod(), request, limit, limit));
+    return calls.writeOnce(MirrorServiceGrpc.getPromoteTopicsMethod(), request, limit, limit);
   }
 
   private <Q, R> R read(MethodDescriptor<Q, R> method, Q request) {
-    return SERVICE.call(() -> calls.read(method, request, timeout, timeout));
+    return calls.read(method, request, timeout, timeout);
   }
 }

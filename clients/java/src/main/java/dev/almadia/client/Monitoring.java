@@ -19,14 +19,8 @@ import java.util.List;
 /**
  * Reads a cluster's traffic, lag, history and settings; see {@link Admin#monitoring}. Thread-safe.
  * Each call throws {@link AlmadiaException} on failure.
- *
- * <p>Brokers without the feature {@value #FEATURE} refuse {@link #settings} and {@link #history},
- * and leave the measurements out of the other answers.
  */
 public final class Monitoring {
-  /** The name of these calls in the features of {@link Admin#serverInfo}. */
-  public static final String FEATURE = "monitoring";
-
   private static final Duration ATTEMPT = Duration.ofSeconds(5);
 
   private final UnaryCalls calls;

@@ -185,7 +185,6 @@ final class ProduceConnection {
           topicId = message.getOpened().getTopicId();
           batchBytesMax = message.getOpened().getMaxBatchBytes();
           leaders = message.getOpened().getLeadersList();
-          bundler.allow(message.getOpened().getAcceptsBundles());
           window = message.getOpened().getWindow();
           listener.mayProceed(ProduceConnection.this);
         }

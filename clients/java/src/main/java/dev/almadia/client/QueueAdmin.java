@@ -188,9 +188,6 @@ public final class QueueAdmin {
   /**
    * Delivers the originals of dead letters again, and marks the letters as done. With {@code all},
    * repeat the call with the answer's token until there is none.
-   *
-   * <p>A broker before 0.7.0 ignores {@code republish}, {@code consumer_group} and {@code
-   * validate_only}. Set them only if {@link Admin#serverInfo} lists the feature "redrive-options".
    */
   public RedriveDeadLettersResponse redriveDeadLetters(RedriveDeadLettersRequest request) {
     return calls.write(QueueServiceGrpc.getRedriveDeadLettersMethod(), request, timeout);

@@ -52,8 +52,6 @@ public final class QueueClient {
   private final LeaseMarks marks;
   private final String group;
   private final String topic;
-  private final FailureLog log =
-      new FailureLog(LoggerFactory.getLogger(QueueClient.class), System::nanoTime);
   private final Removals removals;
 
   QueueClient(UnaryCalls calls, Duration timeout, LeaseMarks marks, String group, String topic) {
@@ -62,7 +60,7 @@ public final class QueueClient {
     this.timeout = timeout;
     this.group = group;
     this.topic = topic;
-    this.removals = new Removals(topic, log);
+    this.removals = new Removals(topic, new FailureLog(LoggerFactory.getLogger(QueueClient.class), System::nanoTime));
   }
 
   /** The queue group. */
@@ -190,24 +188,7 @@ public final class QueueClient {
     if (refusal != null) {
       throw refusal;
     }
-    try {
-      settleOne(postpone);
-    } catch (AlmadiaException e) {
-      if (!Settlements.mayRefusePostpone(Settlements.resultOf(e))) {
-        throw e;
-      }
-      settleOne(Settlements.asRelease(postpone));
-      warnCannotPostpone();
-    }
-  }
-
-  void warnCannotPostpone() {
-    log.warn(
-        "postpone",
-        "the cluster cannot postpone jobs yet, so those of queue group '"
-            + group
-            + "' are released with their delay, which counts as a delivery. Upgrade the brokers",
-        null);
+    settleOne(postpone);
   }
 
   /** Makes the record dead. Its dead letter carries the first 1,000 characters of the reason. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReadRecord(
     int partition, long offset, long appendTimeMs, Record record, String transactionId) {
-  /** A record without a transaction, as released with 0.1.0. */
+  /** Creates a record that no transaction has committed. */
   public ReadRecord(int partition, long offset, long appendTimeMs, Record record) {
     this(partition, offset, appendTimeMs, record, "");
   }

@@ -8,7 +8,6 @@ import dev.almadia.v1.GetRecordRulesResponse;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Record;
-import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -41,10 +40,6 @@ final class RecordRules {
 
   private static final Pattern DIGITS = Pattern.compile("[0-9]{1,18}");
   private static final Instant TIME_MAX = Instant.parse("9999-12-31T00:00:00Z");
-
-  /** Brokers of 0.3.0 cannot tell, so nothing is refused. */
-  private static final GetRecordRulesResponse UNCHECKED =
-      GetRecordRulesResponse.newBuilder().setScheduled(true).setRetentionTimeMs(-1).build();
 
   private record Known(GetRecordRulesResponse rules, long sinceNanos) {}
 
@@ -80,11 +75,7 @@ final class RecordRules {
                 "ids of " + topic,
                 "record ids remove no duplicates in topic '"
                     + topic
-                    + (rules.getDedupAwaitsUpgrade()
-                        ? "' for idempotent producers until the cluster's upgrade is finished"
-                        : "'. To change that, run: almadia topics alter "
-                            + topic
-                            + " --config dedup.window=1h"),
+                    + "'. To change that, run: almadia topics alter " + topic + " --config dedup.window=1h",
                 null);
           }
           return rules;
@@ -202,9 +193,6 @@ final class RecordRules {
         boolean unused = outage.maybeLogEnd();
         return rules;
       } catch (AlmadiaException e) {
-        if (e.code() == Status.Code.UNIMPLEMENTED) {
-          return UNCHECKED;
-        }
         // A round ends early after a refusal, an interrupt, or at the deadline.
         boolean hasEndedEarly = System.nanoTime() - beganNanos < roundNanos / 2;
         if (hasEndedEarly

@@ -38,8 +38,7 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * Calls the schema registry; see {@link AlmadiaClient#schemas}. Thread-safe. Each request blocks
- * for at most the client's timeout, and throws {@link AlmadiaException} on failure. The reason is
- * FEATURE_NOT_ENABLED if the broker has no registry.
+ * for at most the client's timeout, and throws {@link AlmadiaException} on failure.
  */
 public final class SchemaClient {
   /** A broker waits 5 s for the registry's leader, and may then have schemas to parse. */
@@ -51,11 +50,6 @@ public final class SchemaClient {
   private static final int PART_BYTES_MAX = 1 << 20;
 
   private static final int FRAME_BYTES = 5;
-
-  private static final NewerService SERVICE = new NewerService("schemas", "schema registry");
-
-  private static final NewerService ORIGINS =
-      new NewerService("schemas", "encoding of decoded records");
 
   private final UnaryCalls calls;
   private final Duration timeout;
@@ -108,22 +102,12 @@ public final class SchemaClient {
       } catch (AlmadiaException e) {
         throw from == 0 ? e : e.withRecordMovedBy(from);
       }
-      // A broker before 0.5.0 has used the request's schema and message for all.
-      if (!answer.getOriginsUsed()
-          && own.stream().anyMatch(one -> isChanged(one, answer, request.getIsKey()))) {
-        throw AlmadiaException.ofPart(ORIGINS.lacking("0.5.0"), Outcome.NOT_APPLIED, "Encode", "");
-      }
       checkProgress("Encode", answer.getDataCount(), to - from);
       whole.mergeFrom(answer);
       // Naming the topic's subject here could need a right that the caller lacks.
       part.setVersion(answer.getVersion());
     } while (whole.getDataCount() < count);
     return whole.build();
-  }
-
-  private static boolean isChanged(DocumentOrigin origin, EncodeResponse answer, boolean isKey) {
-    return !origin.getMessageName().isEmpty()
-        || (isKey && origin.getSchemaId() != 0 && origin.getSchemaId() != answer.getSchemaId());
   }
 
   /**
@@ -248,11 +232,10 @@ public final class SchemaClient {
 
   /** Deletes a version or a subject. It is not repeated after a lost answer. */
   public DeleteSchemaResponse delete(DeleteSchemaRequest request) {
-    return SERVICE.call(
-        () -> calls.write(SchemaServiceGrpc.getDeleteSchemaMethod(), request, timeout));
+    return calls.write(SchemaServiceGrpc.getDeleteSchemaMethod(), request, timeout);
   }
 
-  /** Returns what {@link #delete} would, and deletes nothing. Needs brokers of 0.5.0 or later. */
+  /** Returns what {@link #delete} would, and deletes nothing. */
   public DeleteSchemaResponse previewDelete(DeleteSchemaRequest request) {
     var preview = PreviewSchemaDeleteRequest.newBuilder().setRequest(request).build();
     return read(SchemaServiceGrpc.getPreviewSchemaDeleteMethod(), preview).getResponse();
@@ -276,16 +259,16 @@ public final class SchemaClient {
         SchemaServiceGrpc.getImportSchemasMethod();
     // A part has many schemas to parse, so a second attempt would only add to the work.
     return request.getValidateOnly()
-        ? SERVICE.call(() -> calls.read(method, request, timeout, timeout))
+        ? calls.read(method, request, timeout, timeout)
         : repeat(method, request, timeout);
   }
 
   private <Q, R> R read(MethodDescriptor<Q, R> method, Q request) {
-    return SERVICE.call(() -> calls.read(method, request, timeout, ATTEMPT));
+    return calls.read(method, request, timeout, ATTEMPT);
   }
 
   /** Makes a write that has no further effect when it is repeated. */
   private <Q, R> R repeat(MethodDescriptor<Q, R> method, Q request, Duration attempt) {
-    return SERVICE.call(() -> calls.writeOnce(method, request, timeout, attempt));
+    return calls.writeOnce(method, request, timeout, attempt);
   }
 }

@@ -44,17 +44,6 @@ final class Settlements {
     return delay(lease, delay).toBuilder().setAction(SettleAction.SETTLE_ACTION_POSTPONE).build();
   }
 
-  /** Whether the result may mean that the cluster is too old for POSTPONE. It refuses the call. */
-  static boolean mayRefusePostpone(SettleResult result) {
-    String reason = result.getFailure().getReason();
-    return reason.equals("INVALID_ARGUMENT") || reason.equals("FEATURE_NOT_ENABLED");
-  }
-
-  /** What such a cluster gets in place of a POSTPONE. */
-  static Settlement asRelease(Settlement postpone) {
-    return postpone.toBuilder().setAction(SettleAction.SETTLE_ACTION_RELEASE).build();
-  }
-
   static Settlement reject(String lease, String reason) {
     return of(lease, SettleAction.SETTLE_ACTION_REJECT, reason);
   }

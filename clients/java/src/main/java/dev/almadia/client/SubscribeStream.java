@@ -25,8 +25,8 @@ final class SubscribeStream {
   private static final int SILENT_INTERVALS = 3;
 
   /**
-   * The silence timeout doubles whenever a failover did not help. Brokers of version 0.1.0 stay
-   * silent for 10 s on idle partitions.
+   * The silence timeout doubles whenever a failover did not help. A large message on a slow link
+   * then gets the time to arrive.
    */
   private static final int DOUBLINGS_MAX = 2;
 
@@ -120,7 +120,7 @@ final class SubscribeStream {
     return isOver;
   }
 
-  /** Asks the broker first what it can do; an event without message and failure is the answer. */
+  /** Asks the broker for its limits first; an event without message and failure is the answer. */
   void ask() {
     var unused =
         LeaderLocator.fetchServerInfo(target)

@@ -6,7 +6,6 @@ import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpaqueSubscribedRecords;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.ErrorReason;
-import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.SubscribeProgress;
 import dev.almadia.v1.SubscribeRequest;
@@ -56,9 +55,6 @@ public final class Subscription implements AutoCloseable {
    * Streams that every broker accepts on one connection. Beyond this, its limits are queried first.
    */
   private static final int STREAMS_ALWAYS_ACCEPTED = 10;
-
-  /** The server feature that allows several partitions on a stream, each from its own offset. */
-  static final String SHARED_STREAMS = "subscribe-offsets";
 
   private static final long SILENCE_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
   private static final int PROGRESS_INTERVAL_MS = 1_000;
@@ -266,15 +262,12 @@ public final class Subscription implements AutoCloseable {
 
   private void open(
       BrokerConnections.Target target, boolean isDirect, List<SubscribedPartition> partitions) {
-    GetServerInfoResponse info = target.info();
-    if (info == null && partitions.size() > STREAMS_ALWAYS_ACCEPTED) {
+    if (target.info() == null && partitions.size() > STREAMS_ALWAYS_ACCEPTED) {
       start(target, isDirect, partitions).ask();
       return;
     }
-    boolean mayShare = info != null && info.getFeaturesList().contains(SHARED_STREAMS);
-    int each = mayShare ? partitionsPerStream : 1;
-    for (int from = 0; from < partitions.size(); from += each) {
-      int to = Math.min(partitions.size(), from + each);
+    for (int from = 0; from < partitions.size(); from += partitionsPerStream) {
+      int to = Math.min(partitions.size(), from + partitionsPerStream);
       begin(start(target, isDirect, partitions.subList(from, to)));
     }
   }
@@ -330,7 +323,7 @@ public final class Subscription implements AutoCloseable {
       end(from);
       openAtLeaders(from.partitions());
     } else {
-      // A pause is over, or the broker said what it can do.
+      // A pause is over, or the broker has told its limits.
       end(from);
       open(from.isDirect() ? from.target() : brokers.current(), from.isDirect(), from.partitions());
     }

@@ -5,7 +5,6 @@ import dev.almadia.v1.AbortTransactionRequest;
 import dev.almadia.v1.DeleteTransactionalProducersRequest;
 import dev.almadia.v1.DeleteTransactionalProducersResponse;
 import dev.almadia.v1.ErrorReason;
-import dev.almadia.v1.Failure;
 import dev.almadia.v1.GetTransactionRequest;
 import dev.almadia.v1.GetTransactionResponse;
 import dev.almadia.v1.ListTransactionalProducersRequest;
@@ -16,7 +15,6 @@ import dev.almadia.v1.ProducerToDelete;
 import dev.almadia.v1.TransactionServiceGrpc;
 import dev.almadia.v1.TransactionalProducerInfo;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -26,20 +24,11 @@ import java.util.TreeSet;
 /**
  * Inspects and aborts the transactions of any client; see {@link AlmadiaClient#transactions}.
  * Thread-safe. Each request blocks for at most the client's timeout, and throws {@link
- * AlmadiaException} on failure. The reason is FEATURE_NOT_ENABLED if the cluster has no
- * transactions yet.
+ * AlmadiaException} on failure.
  */
 public final class TransactionAdmin {
   /** A broker waits 3 s for the other brokers, and then 5 s for the leader of a deciding log. */
   private static final Duration ATTEMPT = Duration.ofSeconds(9);
-
-  private static final Failure OLD_BROKER =
-      Failure.newBuilder()
-          .setCode(Status.Code.UNIMPLEMENTED.value())
-          .setReason(Reasons.name(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED))
-          .setMessage("The server has no transactions: they need version 0.2.0 or later")
-          .putMetadata("feature", "transactions")
-          .build();
 
   private final UnaryCalls calls;
   private final Duration timeout;
@@ -115,7 +104,7 @@ public final class TransactionAdmin {
       // A committed transaction was not aborted by an earlier, unanswered attempt either.
       boolean isCommitted =
           e.reason().equals(Reasons.name(ErrorReason.ERROR_REASON_TRANSACTION_OVER));
-      throw isCommitted ? e.withOutcome(Outcome.NOT_APPLIED) : withReason(e);
+      throw isCommitted ? e.withOutcome(Outcome.NOT_APPLIED) : e;
     }
   }
 
@@ -156,17 +145,6 @@ public final class TransactionAdmin {
   }
 
   private <Q, R> R read(MethodDescriptor<Q, R> method, Q request) {
-    try {
-      return calls.read(method, request, timeout, ATTEMPT);
-    } catch (AlmadiaException e) {
-      throw withReason(e);
-    }
-  }
-
-  /** Version 0.1.0 lacks the service, so its error has no reason. */
-  private static AlmadiaException withReason(AlmadiaException e) {
-    return e.code() == Status.Code.UNIMPLEMENTED && e.reason().isEmpty()
-        ? AlmadiaException.ofPart(OLD_BROKER, e.outcome(), e.operation(), e.where())
-        : e;
+    return calls.read(method, request, timeout, ATTEMPT);
   }
 }

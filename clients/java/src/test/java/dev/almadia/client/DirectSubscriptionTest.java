@@ -121,9 +121,6 @@ class DirectSubscriptionTest {
   void manyPartitionsShareStreamsWhichAreSortedByLeader() throws Exception {
     int partitions = 5 * Subscription.STREAMS_MAX;
     try (var cluster = new ReadCluster(3, partitions)) {
-      for (int id = 1; id <= 3; id++) {
-        cluster.node(id).sharesStreams = true;
-      }
       try (var client = client(cluster, 1);
           var reading = new Reading(client, partitions, ReadOptions.defaults())) {
         reading.more(1);

@@ -4,10 +4,7 @@ package dev.almadia.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.ErrorReason;
-import dev.almadia.v1.GetServerInfoRequest;
-import dev.almadia.v1.GetServerInfoResponse;
 import dev.almadia.v1.GroupServiceGrpc;
 import dev.almadia.v1.ResetOffsetsRequest;
 import dev.almadia.v1.ResetOffsetsResponse;
@@ -30,7 +27,7 @@ class GroupResetTest {
   private final List<ResetOffsetsRequest> requests = new CopyOnWriteArrayList<>();
 
   /** A broker that fails with these errors, one after the other, and then answers. */
-  private ScriptedServer broker(List<String> features, StatusRuntimeException... failures)
+  private ScriptedServer broker(StatusRuntimeException... failures)
       throws Exception {
     return new ScriptedServer(
         new GroupServiceGrpc.GroupServiceImplBase() {
@@ -45,20 +42,12 @@ class GroupResetTest {
               out.onCompleted();
             }
           }
-        },
-        new ClusterServiceGrpc.ClusterServiceImplBase() {
-          @Override
-          public void getServerInfo(
-              GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> out) {
-            out.onNext(GetServerInfoResponse.newBuilder().addAllFeatures(features).build());
-            out.onCompleted();
-          }
         });
   }
 
   @Test
-  void aShiftWhoseAnswerWasLostIsTriedAgainWithTheSameIdWhereTheClusterKnowsIt() throws Exception {
-    try (var server = broker(List.of("reset-request-ids"), LOST);
+  void aShiftWhoseAnswerWasLostIsTriedAgainWithTheSameId() throws Exception {
+    try (var server = broker(LOST);
         var client = clock.client(server)) {
       assertThat(client.admin().groups().reset(BACK).getDoneBefore()).isTrue();
     }
@@ -71,30 +60,12 @@ class GroupResetTest {
   void whatMayHaveBeenDoneByAnEarlierTryStaysInDoubt() throws Exception {
     StatusRuntimeException refused =
         ScriptedServer.error(ErrorReason.ERROR_REASON_GROUP_NOT_FOUND, "none", Map.of());
-    try (var server = broker(List.of("reset-request-ids"), LOST, refused);
+    try (var server = broker(LOST, refused);
         var client = clock.client(server)) {
       AlmadiaException failed =
           catchThrowableOfType(AlmadiaException.class, () -> client.admin().groups().reset(BACK));
       assertThat(failed.reason()).isEqualTo("GROUP_NOT_FOUND");
       assertThat(failed.outcome()).isEqualTo(Outcome.UNKNOWN);
-    }
-  }
-
-  @Test
-  void whereTheClusterDoesNotKnowIdsNothingIsRepeatedAndAnIdIsRefused() throws Exception {
-    try (var server = broker(List.of("produce"), LOST);
-        var client = clock.client(server)) {
-      AlmadiaException lost =
-          catchThrowableOfType(AlmadiaException.class, () -> client.admin().groups().reset(BACK));
-      assertThat(lost.outcome()).isEqualTo(Outcome.UNKNOWN);
-      assertThat(requests).containsExactly(BACK);
-
-      ResetOffsetsRequest named = BACK.toBuilder().setRequestId("mine").build();
-      AlmadiaException refused =
-          catchThrowableOfType(AlmadiaException.class, () -> client.admin().groups().reset(named));
-      assertThat(refused.reason()).isEqualTo("FEATURE_NOT_ENABLED");
-      assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-      assertThat(requests).hasSize(1);
     }
   }
 }

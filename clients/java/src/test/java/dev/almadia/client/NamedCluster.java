@@ -79,7 +79,7 @@ final class NamedCluster {
   /** Larger batches are refused, as brokers do before they look at numbers. */
   final AtomicInteger batchBytesMax = new AtomicInteger(Integer.MAX_VALUE);
 
-  /** The answer to GetRecordRules; null for a broker of 0.3.0. */
+  /** The answer to GetRecordRules; null makes the call fail. */
   final AtomicReference<GetRecordRulesResponse> rules = new AtomicReference<>();
 
   final AtomicInteger rulesAsked = new AtomicInteger();
@@ -207,10 +207,18 @@ final class NamedCluster {
                           .setTopicId(topicId)
                           .setWindow(window))
                   .build());
+        } else if (message.hasBundle()) {
+          message.getBundle().getBatchesList().forEach(this::receive);
         } else {
-          broker.batches.incrementAndGet();
-          take(message.getBatch());
+          receive(message.getBatch());
         }
+      }
+    }
+
+    private void receive(ProduceStreamBatch batch) {
+      if (!ended) {
+        broker.batches.incrementAndGet();
+        take(batch);
       }
     }
 

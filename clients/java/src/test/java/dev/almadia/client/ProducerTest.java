@@ -79,24 +79,19 @@ class ProducerTest {
 
   @Test
   void batchesThatAreReadyTogetherShareBundlesWithinTheBrokersLimits() throws Exception {
-    assertThat(bundlesOfOneFlush(true, 1))
+    assertThat(bundlesOfOneFlush(1))
         .isNotEmpty()
         .allMatch(bundle -> bundle.getBatchesCount() <= 256);
-    assertThat(bundlesOfOneFlush(true, 2_000))
+    assertThat(bundlesOfOneFlush(2_000))
         .isNotEmpty()
         .allMatch(bundle -> bundle.getSerializedSize() <= 256 << 10);
   }
 
-  @Test
-  void anOlderBrokerGetsNoBundle() throws Exception {
-    assertThat(bundlesOfOneFlush(false, 1)).isEmpty();
-  }
-
   /** Writes a record to each of 600 partitions, and checks the acknowledgements. */
-  private List<ProduceStreamBundle> bundlesOfOneFlush(boolean acceptsBundles, int valueBytes)
+  private List<ProduceStreamBundle> bundlesOfOneFlush(int valueBytes)
       throws Exception {
     var service = new ScriptedProducerService(1_000, 16 << 20, (stream, batch) -> null);
-    service.acceptsBundles = acceptsBundles;
+    service.answersBundlesWhole = true;
     service.partitions = 600;
     try (var server = new ScriptedServer(service);
         var client = clock.client(server);

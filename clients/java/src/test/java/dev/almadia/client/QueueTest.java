@@ -569,39 +569,6 @@ class QueueTest {
   }
 
   @Test
-  void anOldBrokerGetsAReleaseForAPostponeAndItsNeighboursAgain() throws Exception {
-    client.worker(
-        options,
-        job -> {
-          if (job.offset() == 1) {
-            job.postpone(Duration.ofMinutes(1));
-          }
-        });
-    deliver(0);
-    var slow = expect("ACCEPT l0");
-    deliver(1);
-    deliver(2);
-    next(receives);
-    slow.answer(results(APPLIED));
-    expect("POSTPONE l1", "ACCEPT l2").fail("INVALID_ARGUMENT");
-    assertThat(expect("RELEASE l1", "ACCEPT l2").request().getSettlements(0).getDelayMs())
-        .isEqualTo(60_000);
-    assertThat(events).isEmpty();
-  }
-
-  @Test
-  void aPlainPostponeFallsBackToo() throws Exception {
-    var postponed =
-        inBackground(() -> {
-          client.queue("mail", "jobs").postpone("a", LEASE);
-          return true;
-        });
-    expect("POSTPONE a").fail("INVALID_ARGUMENT");
-    expect("RELEASE a").answer(results(APPLIED));
-    assertThat(postponed).succeedsWithin(HANG);
-  }
-
-  @Test
   void aJobBeyondItsTimeLimitIsReleasedWhateverItsHandlerChooses() throws Exception {
     client.worker(
         options.withJobTimeout(Duration.ofMillis(500)),

@@ -105,9 +105,6 @@ final class ReadCluster implements AutoCloseable {
     /** Whether it refuses to read. */
     volatile boolean isBroken;
 
-    /** Whether it reads several partitions on a stream, each from its own offset. */
-    volatile boolean sharesStreams;
-
     /** Whether ListPartitions is answered, refused, or held back. */
     volatile Listing listing = Listing.REFUSED;
 
@@ -216,7 +213,6 @@ final class ReadCluster implements AutoCloseable {
               .setClusterId(node.clusterId)
               .setBrokerId(node.id)
               .setLimits(ServerLimits.newBuilder().setMaxCallsPerConnection(node.callsMax()))
-              .addAllFeatures(node.sharesStreams ? List.of(Subscription.SHARED_STREAMS) : List.of())
               .build());
       out.onCompleted();
     }

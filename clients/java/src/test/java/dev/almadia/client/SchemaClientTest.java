@@ -92,12 +92,11 @@ class SchemaClientTest {
   }
 
   @Test
-  void originsFollowTheirDocumentsAndAnOldBrokerMayNotDropAMessage() {
+  void originsFollowTheirDocuments() {
     DecodedData first =
         DecodedData.newBuilder().setSchemaId(1).setJson("x".repeat(600_000)).build();
     List<DecodedData> values = List.of(first, first.toBuilder().setMessageName("B").build());
-    assertThatThrownBy(() -> client.schemas().encodeDecoded("t", values))
-        .hasMessageContaining("0.5.0 or later");
+    assertThat(client.schemas().encodeDecoded("t", values)).hasSize(2);
     assertThat(encodes)
         .extracting(one -> one.getOrigins().getItems(0).getMessageName())
         .containsExactly("", "B");

@@ -43,8 +43,8 @@ final class ScriptedProducerService extends ProducerServiceGrpc.ProducerServiceI
   final List<Integer> unackedAtReceipt = new ArrayList<>();
   volatile boolean holdAcks;
 
-  /** Whether it takes bundles. It acknowledges each in one message, and holds none of them. */
-  volatile boolean acceptsBundles;
+  /** Whether it acknowledges each bundle in one message, without the script and without a hold. */
+  volatile boolean answersBundlesWhole;
 
   /** The bundles that came. */
   final List<ProduceStreamBundle> bundles = new CopyOnWriteArrayList<>();
@@ -135,18 +135,27 @@ final class ScriptedProducerService extends ProducerServiceGrpc.ProducerServiceI
             open();
             return;
           }
-          if (message.hasBundle()) {
+          if (!message.hasBundle()) {
+            receive(message.getBatch());
+          } else if (answersBundlesWhole) {
             appendAll(message.getBundle());
-            return;
+          } else {
+            message.getBundle().getBatchesList().forEach(this::receive);
           }
-          Throwable error = script.onBatch(stream, message.getBatch());
-          if (error != null) {
-            ended = true;
-            out.onError(error);
-            return;
-          }
-          append(message.getBatch());
         }
+      }
+
+      private void receive(ProduceStreamBatch batch) {
+        if (ended) {
+          return;
+        }
+        Throwable error = script.onBatch(stream, batch);
+        if (error != null) {
+          ended = true;
+          out.onError(error);
+          return;
+        }
+        append(batch);
       }
 
       private void open() {
@@ -163,7 +172,6 @@ final class ScriptedProducerService extends ProducerServiceGrpc.ProducerServiceI
                     ProduceStreamOpened.newBuilder()
                         .setPartitions(partitions)
                         .addAllLeaders(leaders)
-                        .setAcceptsBundles(acceptsBundles)
                         .setWindow(
                             ProduceWindow.newBuilder()
                                 .setMaxUnackedBatches(windowBatches)

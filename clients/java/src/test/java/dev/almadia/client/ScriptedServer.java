@@ -97,7 +97,7 @@ final class ScriptedServer implements AutoCloseable {
     return connections.get();
   }
 
-  /** An error as a broker of version 0.1.0 makes it. */
+  /** An error whose metadata names no retry class and no outcome, unless the data does. */
   static StatusRuntimeException error(
       ErrorReason reason, String message, Map<String, String> data) {
     return error(Reasons.info(reason).getGrpcCode(), Reasons.name(reason), message, data);

@@ -89,7 +89,8 @@ class SendTest {
   }
 
   @Test
-  void anOldBrokerGetsTheTimeUnchecked() {
+  void aDeliveryTimeReplacesAnEarlierOneAndMustBeInRange() {
+    setRules(true, Duration.ofMillis(-1));
     Record early = client.withDeliveryTime("t", JOB, Instant.ofEpochMilli(1_900_000_000_000L));
     Record late = client.withDeliveryTime("t", early, Instant.ofEpochMilli(2_000_000_000_000L));
 
