@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** A failed call, with its gRPC code, stable reason, metadata and write outcome. Immutable. */
 public final class AlmadiaException extends RuntimeException {
   private static final int CAUSES_MAX = 20;
-  private static final String DOMAIN = "almadia.dev";
+  static final String DOMAIN = "almadia.dev";
 
   private final Status.Code code;
   private final String reason;

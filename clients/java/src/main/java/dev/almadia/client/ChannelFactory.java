@@ -32,6 +32,7 @@ final class ChannelFactory {
   private final @Nullable ReloadedFiles<SslContext> tls;
   private final @Nullable BearerCredentials bearer;
   private final SecurityFailures failures;
+  private final VersionCheck versions = new VersionCheck();
 
   /**
    * Loads the TLS files.
@@ -84,7 +85,9 @@ final class ChannelFactory {
                 ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) options.connectTimeout().toMillis())
             .keepAliveTime(options.pingInterval().toMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(options.pingTimeout().toMillis(), TimeUnit.MILLISECONDS)
-            .maxInboundMessageSize(INBOUND_BYTES_MAX);
+            .maxInboundMessageSize(INBOUND_BYTES_MAX)
+            .intercept(versions.interceptor(address));
+    // The interceptor that is added last runs first.
     return tls == null && bearer == null ? builder : builder.intercept(security(address));
   }
 

@@ -34,12 +34,12 @@ class DirectSubscriptionTest {
   }
 
   @Test
-  void theFirstRecordsTakeNoOtherCall() throws Exception {
+  void theFirstRecordsTakeNoLookupOfLeaders() throws Exception {
     try (var cluster = new ReadCluster(2, 2);
         var client = client(cluster, 1);
         var subscription = client.subscribe("t", List.of(new Stretch(1, 0, Stretch.NO_END)))) {
       assertThat(subscription.poll(HANG)).isNotNull();
-      assertThat(cluster.node(1).calls).containsExactly("Subscribe");
+      assertThat(cluster.node(1).calls).containsExactly("GetServerInfo", "Subscribe");
       assertThat(subscription.poll(HANG)).isNotNull();
       await().until(() -> cluster.node(1).calls.contains("Fetch"));
     }
@@ -153,7 +153,7 @@ class DirectSubscriptionTest {
           var client = client(cluster, 1);
           var reading = new Reading(client, 2, options)) {
         reading.more();
-        assertThat(cluster.node(1).calls).containsExactly("Subscribe", "Subscribe");
+        assertThat(cluster.node(1).calls).containsExactly("GetServerInfo", "Subscribe", "Subscribe");
         assertThat(cluster.node(2).calls).isEmpty();
       }
     }
