@@ -19,9 +19,7 @@ import dev.almadia.v1.ConsumeSeek;
 import dev.almadia.v1.ConsumeSeeked;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.TopicPartition;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -31,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -40,12 +37,10 @@ import org.jspecify.annotations.Nullable;
  * pauses to the broker. Under the membership's lock.
  *
  * <p>{@link Checkpoints} holds their offsets back until the output is stored, and {@link
- * MemberCommits} sends them. {@link MemberCredit} sends their credit.
+ * MemberCommits} sends them. {@link MemberCredit} sends their credit. {@link ReadyPartitions}
+ * orders their deliveries, and {@link PartitionFailures} handles their failures.
  */
-final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member {
-  /** Maximum number of failures queued for later polls. */
-  private static final int FAILURES_MAX = 100;
-
+final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member, PartitionFailures.Member {
   private final ConsumerOptions options;
   private final boolean isPolled;
   private final ConsumerListener listener;
@@ -55,32 +50,13 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
   private final MemberCredit credit;
   private final Checkpoints checkpoints;
   private final PartitionCallbacks calls;
+  private final ReadyPartitions ready;
+  private final PartitionFailures failures;
 
   private final Map<TopicPartition, OwnedPartition> owned = new LinkedHashMap<>();
 
   /** Partitions by session id, including the ids from earlier streams. */
   private final Map<Long, OwnedPartition> bySession = new HashMap<>();
-
-  /** Round-robin queue of the partitions that may have records to deliver. */
-  private final Deque<OwnedPartition> ready = new ArrayDeque<>();
-
-  /** When each back-off ends; System.nanoTime. */
-  private final Map<OwnedPartition, Long> retryNanos = new HashMap<>();
-
-  /** Assignments that have ended while a handler works on them. */
-  private final Map<TopicPartition, OwnedPartition> endedInWork = new HashMap<>();
-
-  /** Failures that the next polls throw. */
-  private final Deque<AlmadiaException> failures = new ArrayDeque<>();
-
-  /** A failed output that the next poll, commit or close throws; null if none. */
-  private @Nullable AlmadiaException outputFailure;
-
-  /** The partitions that this failure has sent back, until the poll after the one that throws. */
-  private final Set<OwnedPartition> rewound = new LinkedHashSet<>();
-
-  /** Whether the member closes, and so retries nothing. */
-  private boolean isClosing;
 
   private @Nullable ConsumeConnection stream;
 
@@ -100,6 +76,12 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     this.callbacks = callbacks;
     this.commits = new MemberCommits(options, callbacks, log);
     this.credit = new MemberCredit(options);
+    this.ready = new ReadyPartitions(calls);
+    this.failures = new PartitionFailures(this, options, isPolled, callbacks, log);
+  }
+
+  PartitionFailures failures() {
+    return failures;
   }
 
   /** The partitions, in the order in which they came. */
@@ -123,31 +105,12 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
 
   /** A partition with records that nobody works on; null if there is none. */
   @Nullable OwnedPartition nextReady() {
-    OwnedPartition next = ready.poll();
-    while (next != null) {
-      next.isQueued = false;
-      if (next.isReady()) {
-        return next;
-      }
-      next = ready.poll();
-    }
-    return null;
+    return ready.next();
   }
 
   /** Whether records may be waiting for the application. */
   boolean hasRecords() {
     return !ready.isEmpty() || owned.values().stream().anyMatch(OwnedPartition::isBusy);
-  }
-
-  /** A new assignment waits for its onAssign, and for the handler and onRevoke of the last one. */
-  private void line(OwnedPartition partition) {
-    if (!partition.isQueued
-        && partition.isReady()
-        && !calls.holdsRecords(partition.source)
-        && !endedInWork.containsKey(partition.source)) {
-      partition.isQueued = true;
-      ready.add(partition);
-    }
   }
 
   // What the broker says.
@@ -214,7 +177,7 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
       credit.discarded(records.getChargedBytes());
     } else {
       returnCredit(partition, partition.add(records, from));
-      line(partition);
+      ready.offer(partition);
     }
   }
 
@@ -270,8 +233,8 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
       return;
     }
     returnCredit(partition, partition.stick(stream));
-    retryNanos.remove(partition);
-    tellStopped(
+    failures.cancelBackOff(partition);
+    failures.tellStopped(
         partition,
         partition.givenOffset(),
         AlmadiaException.ofPart(error.getFailure(), Outcome.NOT_APPLIED, "Consume", ""));
@@ -312,13 +275,13 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     partition.isRewinding &= isPolled;
     returnCredit(partition, partition.finish(nextOffset, stream));
     settle(partition);
-    boolean hasEnded = endedInWork.remove(partition.source, partition);
-    line(hasEnded ? owned.getOrDefault(partition.source, partition) : partition);
+    boolean hasEnded = ready.finish(partition);
+    ready.offer(hasEnded ? owned.getOrDefault(partition.source, partition) : partition);
   }
 
   /** Whether {@link #nextCall} would return one. */
   boolean isCallDue() {
-    return calls.due(endedInWork::containsKey) != null;
+    return calls.due(ready::isEndedInWork) != null;
   }
 
   /** The current thread is about to work on records of this partition. */
@@ -328,7 +291,7 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
 
   /** Takes a call of onAssign or onRevoke; null if none is due. {@link #callEnded} follows. */
   PartitionCallbacks.@Nullable Call nextCall() {
-    PartitionCallbacks.Call call = calls.due(endedInWork::containsKey);
+    PartitionCallbacks.Call call = calls.due(ready::isEndedInWork);
     if (call != null) {
       calls.begin(call);
     }
@@ -345,19 +308,19 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
       calls.assignFailed(partition, owns(partition));
       if (!isPolled) {
         partition.handlerFailures.failedAt(partition.workedOffset);
-        backOff(partition, partition.handlerFailures.pauseNanos(), partition.workedOffset, failure);
+        failures.backOff(partition, partition.handlerFailures.pauseNanos(), partition.workedOffset, failure);
       }
     }
     OwnedPartition present = owned.get(partition.source);
     if (present != null) {
       settle(present);
-      line(present);
+      ready.offer(present);
     }
   }
 
   /** Before the consumer closes: takes the partitions whose onRevoke has yet to run. */
   List<TopicPartition> takeRevocations() {
-    isClosing = true;
+    failures.closing();
     owned.values().forEach(calls::leaves);
     return calls.takeRevocations();
   }
@@ -370,46 +333,13 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
         .toList();
   }
 
-  /** The handler has thrown. {@link #finish} follows. */
-  void handlerFailed(OwnedPartition partition, ConsumedRecord record, Throwable failure) {
-    partition.handlerFailures.failedAt(record.offset());
-    backOff(partition, partition.handlerFailures.pauseNanos(), record.offset(), failure);
-    if (options.retry()) {
-      int tries = partition.handlerFailures.tries();
-      callbacks.add(() -> log.retried(record, failure));
-      callbacks.add(() -> listener.retried(record, tries, failure));
-    }
-  }
-
-  /** Suspends a partition for the pause of its back-off. Without retries, it stops instead. */
-  private void backOff(OwnedPartition partition, long pauseNanos, long offset, Throwable failure) {
-    if (!options.retry()) {
-      stop(partition, offset, failure);
-    } else if (owns(partition)) {
-      hold(partition, partition.stop(stream));
-      partition.hasFailed = true;
-      retryNanos.merge(partition, System.nanoTime() + pauseNanos, Math::max);
-    }
-  }
-
-  /** Stops a partition until the application resumes it or seeks. */
-  void stop(OwnedPartition partition, long offset, Throwable failure) {
-    hold(partition, partition.stop(stream));
-    retryNanos.remove(partition);
-    tellStopped(partition, offset, failure);
-  }
-
-  private void tellStopped(OwnedPartition partition, long offset, Throwable failure) {
-    partition.hasFailed = true;
-    if (isPolled && failure instanceof AlmadiaException known && failures.size() < FAILURES_MAX) {
-      failures.add(known);
-    }
-    callbacks.add(() -> log.stopped(partition.source, offset, failure));
-    callbacks.add(() -> listener.stopped(partition.source, offset, failure));
-  }
-
   void pause(OwnedPartition partition) {
     hold(partition, partition.pause(stream));
+  }
+
+  @Override
+  public void suspend(OwnedPartition partition) {
+    hold(partition, partition.stop(stream));
   }
 
   private void hold(OwnedPartition partition, long freeBytes) {
@@ -431,7 +361,8 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     }
   }
 
-  private void move(OwnedPartition partition, Position position) {
+  @Override
+  public void move(OwnedPartition partition, Position position) {
     returnCredit(partition, partition.seek(position, stream));
     checkpoints.sought(partition);
   }
@@ -449,9 +380,10 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
   }
 
   /** Sends the seek before the resume, so that no records arrive from the old position. */
-  private void goOn(OwnedPartition partition, Runnable step) {
+  @Override
+  public void goOn(OwnedPartition partition, Runnable step) {
     boolean wasHeld = partition.isHeld();
-    retryNanos.remove(partition);
+    failures.cancelBackOff(partition);
     step.run();
     settle(partition);
     if (wasHeld && !partition.isHeld()) {
@@ -506,37 +438,11 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     commits.giveBack(stream, partitions);
   }
 
-  /** Throws the next failure that the application has not been told of, if there is one. */
-  void raiseFailure() {
-    raiseOutputFailure();
-    // The caller of poll has had its chance to react to that failure.
-    rewound.forEach(partition -> partition.isRewinding = false);
-    rewound.clear();
-    raise(failures.poll());
-  }
-
-  void raiseOutputFailure() {
-    AlmadiaException failure = outputFailure;
-    outputFailure = null;
-    raise(failure);
-  }
-
-  private static void raise(@Nullable AlmadiaException failure) {
-    if (failure != null) {
-      // The copy has the caller's own stack trace.
-      throw failure.withOutcome(failure.outcome());
-    }
-  }
-
   // Commits and credit.
 
   /** Ends the back-offs that are over, and sends the periodic commits and credit. */
   void tick(long now) {
-    for (OwnedPartition partition : List.copyOf(retryNanos.keySet())) {
-      if (now - retryNanos.getOrDefault(partition, now) >= 0) {
-        goOn(partition, partition::retry);
-      }
-    }
+    failures.endBackOffs(now);
     if (stream == null) {
       return;
     }
@@ -562,39 +468,12 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
 
   @Override
   public void outputFailed(AlmadiaException failure, Predicate<OwnedPartition> isSuspect) {
-    if (isPolled || isClosing) {
-      outputFailure = failure;
-    }
-    callbacks.add(() -> log.outputFailed(failure));
+    failures.outputFailed(failure);
     for (OwnedPartition partition : all()) {
       if (partition.hasUnsafeWork() && !options.isExactlyOnce()) {
-        rewind(partition, failure, isSuspect.test(partition));
+        failures.rewind(partition, failure, isSuspect.test(partition));
       }
       settle(partition);
-    }
-  }
-
-  /** A partition whose own output is fine repeats its work without a back-off. */
-  private void rewind(OwnedPartition partition, AlmadiaException failure, boolean isSuspect) {
-    Position safe = partition.rewind();
-    partition.isRewinding = isPolled || partition.isBusy();
-    if (isPolled) {
-      rewound.add(partition);
-      goOn(partition, () -> move(partition, safe));
-    } else if (!isSuspect) {
-      boolean wasStopped = partition.hasFailed;
-      move(partition, safe);
-      if (wasStopped) {
-        hold(partition, partition.stop(stream));
-        partition.hasFailed = true;
-      }
-    } else {
-      move(partition, safe);
-      partition.outputFailures.failedAt(safe.getOffset());
-      // Partitions that retry at different times do not all fail with the output of one.
-      long pauseNanos = partition.outputFailures.pauseNanos();
-      pauseNanos -= ThreadLocalRandom.current().nextLong(pauseNanos / 2);
-      backOff(partition, pauseNanos, safe.getOffset(), failure);
     }
   }
 
@@ -615,8 +494,8 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
     return commitsByItself() && !unreleased().stream().allMatch(OwnedPartition::isCommitted);
   }
 
-  /** Whether this assignment of the partition still holds. */
-  boolean owns(OwnedPartition partition) {
+  @Override
+  public boolean owns(OwnedPartition partition) {
     return owned.get(partition.source) == partition;
   }
 
@@ -706,10 +585,10 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
 
   private void remove(OwnedPartition partition) {
     if (partition.isBusy() && !isPolled && !options.isExactlyOnce()) {
-      endedInWork.put(partition.source, partition);
+      ready.endedInWork(partition);
     }
     calls.removed(partition);
-    retryNanos.remove(partition);
+    failures.cancelBackOff(partition);
     credit.ended(stream, partition.end(stream));
     boolean unused = owned.remove(partition.source, partition);
     boolean unusedToo = bySession.values().removeIf(one -> one == partition);

@@ -137,7 +137,7 @@ final class CommitCalls {
     }
     Checkpoint checkpoint =
         membership.changed(held -> {
-          held.raiseOutputFailure();
+          held.failures().raiseOutputFailure();
           return held.commit(offsets.apply(held));
         });
     membership.await(held -> isCommitted(held, checkpoint), OPERATION);
@@ -146,7 +146,7 @@ final class CommitCalls {
   private static boolean isCommitted(AssignedPartitions held, Checkpoint checkpoint) {
     AlmadiaException failure = checkpoint.failure();
     if (failure != null) {
-      held.raiseOutputFailure();
+      held.failures().raiseOutputFailure();
       throw failure.withOutcome(failure.outcome());
     }
     if (!checkpoint.isStored()) {

@@ -174,7 +174,7 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
       membership.await(
           held -> {
             hasFailedOutput = checkpoint.failure() != null;
-            held.raiseOutputFailure();
+            held.failures().raiseOutputFailure();
             return checkpoint.isStored();
           },
           "Commit",

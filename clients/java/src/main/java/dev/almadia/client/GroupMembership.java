@@ -235,7 +235,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
             return null;
           }
           checkNotEnded();
-          assignment.raiseFailure();
+          assignment.failures().raiseFailure();
           call = assignment.nextCall();
           if (call != null) {
             isCallDue = assignment.isCallDue();
@@ -321,7 +321,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
       }
       if (found != null) {
         held.finish(partition, fromOffset);
-        held.stop(partition, fromOffset, found);
+        held.failures().stop(partition, fromOffset, found);
         return;
       }
       OwnedPartition.Chunk chunk = partition.take(recordsMax);
@@ -393,7 +393,7 @@ final class GroupMembership implements ConsumeConnection.Listener {
     } finally {
       leave();
     }
-    locked(AssignedPartitions::raiseOutputFailure);
+    locked(held -> held.failures().raiseOutputFailure());
   }
 
   private void leave() {

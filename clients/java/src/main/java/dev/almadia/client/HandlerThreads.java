@@ -134,7 +134,7 @@ final class HandlerThreads {
     OwnedPartition partition = chunk.partition();
     membership.locked(held -> {
       if (failure != null && !isClosing) {
-        held.handlerFailed(partition, chunk.records().get(done), failure);
+        held.failures().handlerFailed(partition, chunk.records().get(done), failure);
       }
       partition.putBack(chunk, done);
       held.finish(partition, chunk.offsetAfter(done));

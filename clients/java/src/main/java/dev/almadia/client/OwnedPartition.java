@@ -60,7 +60,7 @@ final class OwnedPartition {
   /** Freed credit not yet returned to the broker, in bytes. */
   long owedBytes;
 
-  /** Whether it is in the ready queue of {@link AssignedPartitions}. */
+  /** Whether it is in the queue of {@link ReadyPartitions}. */
   boolean isQueued;
 
   /** Whether it was released and awaits the broker's confirmation. */
