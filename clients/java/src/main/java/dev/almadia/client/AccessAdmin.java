@@ -155,13 +155,13 @@ public final class AccessAdmin {
 
   /** Lists Kafka's ACLs of a principal, or all if it is empty. */
   public List<Acl> acls(String principal) {
-      return Pages.readAll(
-          token ->
-              read(
-                  AccessServiceGrpc.getListAclsMethod(),
-                  ListAclsRequest.newBuilder().setPrincipal(principal).setPageToken(token).build()),
-          ListAclsResponse::getAclsList,
-          ListAclsResponse::getNextPageToken);
+    return Pages.readAll(
+        token ->
+            read(
+                AccessServiceGrpc.getListAclsMethod(),
+                ListAclsRequest.newBuilder().setPrincipal(principal).setPageToken(token).build()),
+        ListAclsResponse::getAclsList,
+        ListAclsResponse::getNextPageToken);
   }
 
   /** Adds and removes Kafka's ACLs, all or none. */

@@ -96,8 +96,8 @@ public final class AlmadiaException extends RuntimeException {
   }
 
   /**
-   * The retry class that the broker sent. If it sent none, the class comes from this client's
-   * table of reasons. Unspecified if the error has no reason.
+   * The retry class that the broker sent. If it sent none, the class comes from this client's table
+   * of reasons. Unspecified if the error has no reason.
    */
   public RetryClass retryClass() {
     return retryClass;

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * MemberCommits} sends them. {@link MemberCredit} sends their credit. {@link ReadyPartitions}
  * orders their deliveries, and {@link PartitionFailures} handles their failures.
  */
-final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member, PartitionFailures.Member {
+final class AssignedPartitions
+    implements DirectReads.Member, Checkpoints.Member, PartitionFailures.Member {
   private final ConsumerOptions options;
   private final boolean isPolled;
   private final ConsumerListener listener;
@@ -308,7 +309,8 @@ final class AssignedPartitions implements DirectReads.Member, Checkpoints.Member
       calls.assignFailed(partition, owns(partition));
       if (!isPolled) {
         partition.handlerFailures.failedAt(partition.workedOffset);
-        failures.backOff(partition, partition.handlerFailures.pauseNanos(), partition.workedOffset, failure);
+        failures.backOff(
+            partition, partition.handlerFailures.pauseNanos(), partition.workedOffset, failure);
       }
     }
     OwnedPartition present = owned.get(partition.source);

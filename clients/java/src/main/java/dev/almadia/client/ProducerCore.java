@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.ProduceStreamAck;
 import dev.almadia.v1.ProducerPosition;
 import dev.almadia.v1.Record;
@@ -9,25 +8,22 @@ import io.grpc.Status;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does the work of a {@link Producer}, whose methods describe the ones here. Thread-safe.
+ * Serves the calls of a {@link Producer}, whose methods describe the ones here. It queues records
+ * in the {@link ProducerPipeline}, and makes the callers wait for room, a flush or a close.
+ * Thread-safe.
  *
- * <p>The timer, the streams and the client hold only this object, and it holds the program's handle
- * weakly. So it learns when the program has dropped the producer without closing it.
+ * <p>The timer and the client hold only this object, and it holds the program's handle weakly. So
+ * it learns when the program has dropped the producer without closing it.
  */
 final class ProducerCore {
   private static final long TICK_MS = 50;
@@ -44,51 +40,8 @@ final class ProducerCore {
   /** Null for the producer of a transaction, whose commit reports its failures. */
   private final OutputLedger.@Nullable Account account;
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-
-  // All below: under the lock.
-  private final ProducerRoutes routes;
-  private final RecordAccumulator accumulator;
-  private final @Nullable ProducerSession session;
-  private final @Nullable ProducerOpener opening;
-  private final EarlyRecords early = new EarlyRecords();
-
-  /** Listener calls and future completions to run after the lock is released. */
-  private final List<Runnable> completions = new ArrayList<>();
-
-  /** Bytes of all records that are neither acknowledged nor failed. */
-  private long bufferedBytes;
-
-  /** Numbers of the lists of completions that are running outside the lock. */
-  private final NavigableSet<Long> completing = new TreeSet<>();
-
-  /** Number of the last list of completions that has begun. */
-  private long lastCompleting;
-
-  /** Checks of record ids that are under way; {@link #flush} waits for their warnings. */
-  private int idChecks;
-
-  private final BatchLimits limits;
-
-  /** Whether a flush or a commit waits for the early records, so that they must not linger. */
-  private boolean isEarlyAwaited;
-
-  /** Whether a thread is waiting in {@link #positions}. */
-  private boolean positionsWanted;
-
-  /** Why the producer could not be opened the last time. */
-  private @Nullable AlmadiaException openingRefusal;
-
-  /** Why the last stream ended; null if something was acknowledged since. */
-  private @Nullable AlmadiaException streamFailure;
-
-  /** Since when records wait behind a failure; null if none do. */
-  private @Nullable Long troubleSinceNanos;
-
-  private boolean hasLoggedWait;
-  private boolean closed;
-  private final TimeoutClock clock;
+  private final ProducerLock lock;
+  private final ProducerPipeline pipeline;
   private final Future<?> ticker;
 
   ProducerCore(
@@ -106,22 +59,10 @@ final class ProducerCore {
     this.timer = context.timer();
     this.account = output == null ? null : output.account(topic, this::endLingerSoon);
     this.options = context.options();
-    this.clock = context.brokers().clock();
-    this.listener = new SafeListener(topic, options.listener(), clock, others::isExiting);
-    this.limits = new BatchLimits(topic, options.batchBytes(), clock);
-    this.session = context.session();
-    Lanes lanes = new Lanes();
-    this.opening = session == null ? null : new ProducerOpener(context, session, lanes);
-    BrokerConnections brokers = context.brokers();
-    this.routes =
-        new ProducerRoutes(
-            clock,
-            new ProducerLane(context, lanes, null),
-            endpoint -> {
-              BrokerConnections.Target target = brokers.at(endpoint);
-              return target == null ? null : new ProducerLane(context, lanes, target);
-            });
-    this.accumulator = new RecordAccumulator(context, limits, routes, this::locked);
+    this.listener =
+        new SafeListener(topic, options.listener(), context.brokers().clock(), others::isExiting);
+    this.pipeline = new ProducerPipeline(context, listener, rules);
+    this.lock = pipeline.lock();
     this.ticker = Timers.repeat(context.timer(), this::tick, TICK_MS);
   }
 
@@ -131,12 +72,12 @@ final class ProducerCore {
 
   /** Sets the partition count before the first record, so that the server routes none. */
   void setPartitions(int count) {
-    locked(() -> accumulator.setPartitions(0, count));
+    lock.locked(() -> pipeline.accumulator().setPartitions(0, count));
   }
 
   /** Sends the open batches. Later records report to this transaction instead of their futures. */
   void stageFor(@Nullable Receipts transaction) {
-    locked(() -> accumulator.stageFor(transaction));
+    lock.locked(() -> pipeline.accumulator().stageFor(transaction));
   }
 
   String topic() {
@@ -180,33 +121,29 @@ final class ProducerCore {
     boolean isQuiet = false;
     lock.lock();
     try {
-      AlmadiaException refusal = known == null ? limits.refusalOf(record) : known;
+      AlmadiaException refusal = known == null ? pipeline.limits().refusalOf(record) : known;
       awaitRoom(refusal == null ? recordBytes : 0, sinceNanos);
       EarlyRecords.Early given =
           new EarlyRecords.Early(record, partition, recordBytes, sinceNanos, future);
       if (refusal != null) {
         queued(future, recordBytes);
-        fail(given, refusal);
+        pipeline.fail(given, refusal);
         return future;
       }
-      if (session != null && !accumulator.knowsPartitions()) {
-        early.add(given);
-      } else {
-        isQuiet = accumulator.append(given);
-      }
+      isQuiet = pipeline.append(given);
       queued(future, recordBytes);
       return future;
     } finally {
       if (isQuiet) {
-        lock.unlock();
+        lock.unlockQuietly();
       } else {
-        unlock();
+        lock.unlock();
       }
     }
   }
 
   CompletableFuture<ProduceStreamAck> sendBatch(PreparedBatch batch, @Nullable Integer partition) {
-    if (session != null && partition == null) {
+    if (pipeline.session() != null && partition == null) {
       throw new IllegalArgumentException(
           "an idempotent producer's batches must name their partition");
     }
@@ -216,15 +153,17 @@ final class ProducerCore {
     try {
       awaitRoom(batch.bytes(), sinceNanos);
       queued(future, batch.bytes());
-      accumulator.appendPrepared(PendingBatch.ofReady(partition, batch, sinceNanos, future));
+      pipeline
+          .accumulator()
+          .appendPrepared(PendingBatch.ofReady(partition, batch, sinceNanos, future));
       return future;
     } finally {
-      unlock();
+      lock.unlock();
     }
   }
 
   private void queued(SendFuture<?> future, long bytes) {
-    bufferedBytes += bytes;
+    pipeline.queued(bytes);
     if (account != null) {
       account.add(future);
     }
@@ -233,93 +172,83 @@ final class ProducerCore {
   /** Uses the timer, because the caller may hold a lock under which no callback must run. */
   private void endLingerSoon() {
     try {
-      timer.execute(() -> locked(this::endLinger));
+      timer.execute(() -> lock.locked(pipeline::endLinger));
     } catch (RejectedExecutionException e) {
       // The client is closed, and has settled all records.
     }
   }
 
-  private void endLinger() {
-    isEarlyAwaited = !early.isEmpty();
-    accumulator.endLinger();
-  }
-
   private void awaitRoom(long recordBytes, long sinceNanos) {
     // A record above the whole buffer may pass alone, so that the server can say what is wrong.
-    while (!closed && bufferedBytes > 0 && bufferedBytes + recordBytes > options.bufferBytes()) {
+    while (!pipeline.isClosed()
+        && pipeline.bufferedBytes() > 0
+        && pipeline.bufferedBytes() + recordBytes > options.bufferBytes()) {
       long leftNanos = options.deliveryTimeout().toNanos() - (System.nanoTime() - sinceNanos);
       if (leftNanos <= 0) {
         throw ProducerErrors.notSent(
             Status.Code.RESOURCE_EXHAUSTED,
             "the buffer of " + options.bufferBytes() + " bytes stayed full");
       }
-      checkNotEnded();
-      if (accumulator.holdsHalfOf(bufferedBytes)) {
+      pipeline.checkNotEnded();
+      if (pipeline.accumulator().holdsHalfOf(pipeline.bufferedBytes())) {
         sendAll();
         continue;
       }
       try {
-        long unused = changed.awaitNanos(leftNanos);
+        long unused = lock.awaitNanos(leftNanos);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw ProducerErrors.notSent(
             Status.Code.CANCELLED, "interrupted while the buffer was full");
       }
     }
-    if (closed) {
+    if (pipeline.isClosed()) {
       throw ProducerErrors.notSent(Status.Code.CANCELLED, "the producer is closed");
     }
-    checkNotEnded();
-  }
-
-  private void checkNotEnded() {
-    AlmadiaException end = session == null ? null : session.end();
-    if (end != null) {
-      throw end.withOutcome(Outcome.NOT_APPLIED);
-    }
+    pipeline.checkNotEnded();
   }
 
   List<ProducerPosition> positions() {
-    ProducerSession asked = session;
+    ProducerSession asked = pipeline.session();
     if (asked == null) {
       throw new IllegalStateException("the producer is not idempotent");
     }
     lock.lock();
     try {
       long leftNanos = options.deliveryTimeout().toNanos();
-      openingRefusal = null;
+      pipeline.forgetOpeningRefusal();
       while (asked.positions().isEmpty()) {
-        checkNotEnded();
-        if (closed) {
+        pipeline.checkNotEnded();
+        if (pipeline.isClosed()) {
           throw ProducerErrors.notSent(Status.Code.CANCELLED, "the producer is closed");
         }
-        if (openingRefusal != null) {
-          throw openingRefusal;
+        AlmadiaException refusal = pipeline.openingRefusal();
+        if (refusal != null) {
+          throw refusal;
         }
         if (leftNanos <= 0) {
           AlmadiaException last = asked.lastFailure();
           throw last == null ? ProducerErrors.expired(options.deliveryTimeout(), null) : last;
         }
-        positionsWanted = true;
-        unlock();
+        pipeline.wantPositions(true);
+        lock.unlock();
         lock.lock();
-        leftNanos = changed.awaitNanos(leftNanos);
+        leftNanos = lock.awaitNanos(leftNanos);
       }
       return asked.positions();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ProducerErrors.notSent(Status.Code.CANCELLED, "interrupted while opening the producer");
     } finally {
-      positionsWanted = false;
-      unlock();
+      pipeline.wantPositions(false);
+      lock.unlock();
     }
   }
 
   /** Seals and sends all open batches. Releases the lock briefly. */
   private void sendAll() {
-    isEarlyAwaited = !early.isEmpty();
-    accumulator.sealAll();
-    unlock();
+    pipeline.sealAll();
+    lock.unlock();
     lock.lock();
   }
 
@@ -329,16 +258,14 @@ final class ProducerCore {
     try {
       sendAll();
       long sealedNanos = System.nanoTime();
-      if (!await(
-          () -> !early.hasSentBy(sealedNanos) && !accumulator.hasSentBy(sealedNanos),
-          beganNanos,
-          timeout)) {
+      if (!lock.await(() -> !pipeline.hasSentBy(sealedNanos), beganNanos, timeout)) {
         return false;
       }
-      long last = lastCompleting;
-      return await(() -> completing.floor(last) == null && idChecks == 0, beganNanos, timeout);
+      BooleanSupplier haveEnded = lock.begunCompletionsEnded();
+      return lock.await(
+          () -> haveEnded.getAsBoolean() && !pipeline.isCheckingIds(), beganNanos, timeout);
     } finally {
-      unlock();
+      lock.unlock();
     }
   }
 
@@ -349,38 +276,24 @@ final class ProducerCore {
     try {
       sendAll();
       boolean unused =
-          await(
-              () -> bufferedBytes == 0 && completing.isEmpty() && idChecks == 0,
+          lock.await(
+              () ->
+                  pipeline.bufferedBytes() == 0
+                      && !lock.isCompleting()
+                      && !pipeline.isCheckingIds(),
               beganNanos,
               timeout);
     } finally {
-      unlock();
-    }
-  }
-
-  /** Waits under the lock. Returns false on timeout, or if the thread was interrupted. */
-  private boolean await(BooleanSupplier isDone, long beganNanos, Duration timeout) {
-    long leftNanos = timeout.toNanos() - (System.nanoTime() - beganNanos);
-    try {
-      while (!isDone.getAsBoolean()) {
-        if (leftNanos <= 0) {
-          return false;
-        }
-        leftNanos = changed.awaitNanos(leftNanos);
-      }
-      return true;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
+      lock.unlock();
     }
   }
 
   long bufferedBytes() {
     lock.lock();
     try {
-      return bufferedBytes;
+      return pipeline.bufferedBytes();
     } finally {
-      lock.unlock();
+      lock.unlockQuietly();
     }
   }
 
@@ -410,292 +323,27 @@ final class ProducerCore {
 
   /** Closes without waiting, and fails the remaining records. */
   void closeNow() {
-    locked(() -> {
-      if (closed) {
+    lock.locked(() -> {
+      if (pipeline.isClosed()) {
         return;
       }
-      accumulator.sealAll();
-      closed = true;
+      pipeline.beginClose();
       if (account != null) {
         account.close();
       }
-      completions.add(() ->
+      lock.defer(() ->
           listener.closed(Objects.requireNonNullElseGet(handle.get(), () -> new Producer(this))));
       ticker.cancel(false);
-      AlmadiaException over =
-          ProducerErrors.notSent(Status.Code.CANCELLED, "the producer was closed");
-      early.takeAll().forEach(given -> fail(given, over));
-      routes.close(over);
-      completions.add(() -> others.remove(this));
+      pipeline.failAll();
+      lock.defer(() -> others.remove(this));
     });
-  }
-
-  /** Handles events from the lanes and the opener, under the lock. */
-  private final class Lanes implements ProducerLane.Owner, ProducerOpener.Owner {
-    @Override
-    public void locked(Runnable step) {
-      ProducerCore.this.locked(step);
-    }
-
-    @Override
-    public void opened() {
-      routes.forEachReady(batch -> ProducerCore.this.renumber(batch));
-      if (session != null) {
-        if (session.isRecreated() && session.partitions() != accumulator.partitions()) {
-          accumulator.reroute(session.topicId(), session.partitions());
-        }
-        accumulator.setPartitions(session.topicId(), session.partitions());
-        early.takeAll().forEach(accumulator::append);
-        if (isEarlyAwaited) {
-          isEarlyAwaited = false;
-          accumulator.endLinger();
-        }
-      }
-      changed.signalAll();
-    }
-
-    @Override
-    public void opened(ProducerLane lane, ProduceConnection stream) {
-      limits.opened(stream.batchBytesMax());
-      counted(stream);
-      if (options.direct()) {
-        routes.learn(stream.leaders());
-      }
-      routes.opened(lane);
-    }
-
-    @Override
-    public void counted(ProduceConnection stream) {
-      if (session == null) {
-        accumulator.setPartitions(stream.topicId(), stream.partitions());
-        return;
-      }
-      session.attached(stream.topicId());
-      if (session.isOpen()) {
-        session.grow(stream.partitions());
-        accumulator.setPartitions(session.topicId(), session.partitions());
-      }
-    }
-
-    @Override
-    public int partitions() {
-      return accumulator.partitions();
-    }
-
-    @Override
-    public BatchLimits limits() {
-      return limits;
-    }
-
-    @Override
-    public void divided(PendingBatch batch, List<PendingBatch> parts) {
-      routes.divided(batch, parts.size());
-      accumulator.divided(batch, parts);
-      bufferedBytes -= batch.bytes();
-      parts.forEach(part -> bufferedBytes += part.bytes());
-    }
-
-    @Override
-    public void acknowledged(PendingBatch batch, ProduceStreamAck ack, String where) {
-      release(batch);
-      if (batch.transaction != null) {
-        batch.transaction.add(batch.count(), ack);
-      }
-      if (session != null) {
-        session.acknowledged();
-      }
-      limits.acknowledged(batch);
-      streamFailure = null;
-      troubleSinceNanos = null;
-      if (hasLoggedWait) {
-        hasLoggedWait = false;
-        completions.add(listener::goesOn);
-      }
-      if (batch.hasIds()) {
-        completions.add(ProducerCore.this::checkIds);
-      }
-      completions.add(() -> {
-        listener.acknowledged(batch, ack);
-        batch.acknowledge(ack, where);
-      });
-      if (options.direct()) {
-        for (PartitionResult result : ack.getResultsList()) {
-          routes.hint(result.getPartition(), result.getHint().getEndpoint());
-        }
-      }
-    }
-
-    @Override
-    public void finish(PendingBatch batch, AlmadiaException failure, Outcome outcome) {
-      release(batch);
-      AlmadiaException error = batch.error(failure, outcome);
-      if (session != null && !closed) {
-        session.gaveUp(batch.firstSequence > 0, error);
-      }
-      completions.add(() -> {
-        listener.failed(batch, error);
-        batch.fail(error);
-      });
-    }
-
-    private void release(PendingBatch batch) {
-      bufferedBytes -= batch.bytes();
-      routes.ended(batch);
-      accumulator.ended(batch);
-      changed.signalAll();
-    }
-
-    @Override
-    public void streamFailed(AlmadiaException failure) {
-      streamFailure = failure;
-      if (session != null) {
-        session.streamFailed(failure);
-      }
-      completions.add(() -> listener.streamFailed(failure));
-    }
-
-    @Override
-    public void refused(AlmadiaException failure) {
-      openingRefusal = failure;
-      failWaiting(failure);
-      changed.signalAll();
-    }
-
-    @Override
-    public void leaving(ProducerLane lane) {
-      routes.leaving(lane);
-    }
-
-    @Override
-    public void lost(ProducerLane lane, AlmadiaException failure, List<PendingBatch> left) {
-      routes.lost(lane, !failure.isTransient(), left);
-    }
-  }
-
-  /** Outside the lock. A flush waits for the check, as for a callback. */
-  private void checkIds() {
-    CompletableFuture<?> check = rules.checkIds(topic);
-    if (check != null) {
-      locked(() -> idChecks++);
-      var unused =
-          check.thenRun(() ->
-              locked(() -> {
-                idChecks--;
-                changed.signalAll();
-              }));
-    }
-  }
-
-  private void logLongWait(@Nullable AlmadiaException why) {
-    if (why == null || bufferedBytes == 0) {
-      troubleSinceNanos = null;
-    } else if (troubleSinceNanos == null) {
-      troubleSinceNanos = System.nanoTime();
-    } else if (clock.nanosSince(troubleSinceNanos) > SafeListener.WAIT_LOGGED.toNanos()) {
-      hasLoggedWait = true;
-      completions.add(() -> listener.waits(why));
-    }
   }
 
   private void tick() {
-    locked(() -> {
-      AlmadiaException last = session == null ? null : session.lastFailure();
-      logLongWait(last == null ? streamFailure : last);
-      early
-          .takeExpired(clock, options.deliveryTimeout().toNanos())
-          .forEach(given -> fail(given, ProducerErrors.expired(options.deliveryTimeout(), last)));
-      routes.tick();
-    });
+    lock.locked(pipeline::tick);
     // Without the handle, no further record can come.
     if (handle.refersTo(null) && bufferedBytes() == 0) {
       closeNow();
-    }
-  }
-
-  private void renumber(PendingBatch batch) {
-    if (session != null) {
-      session.renumber(batch);
-    }
-  }
-
-  /** Fails all waiting records, except those on direct lanes. */
-  private void failWaiting(AlmadiaException failure) {
-    early.takeAll().forEach(given -> fail(given, failure.withOutcome(Outcome.NOT_APPLIED)));
-    accumulator.sealAll();
-    routes.failWaiting(failure);
-  }
-
-  private void fail(EarlyRecords.Early given, AlmadiaException failure) {
-    bufferedBytes -= given.bytes();
-    changed.signalAll();
-    if (session != null && !closed) {
-      session.gaveUp(false, failure);
-    }
-    completions.add(() -> {
-      listener.failed(given, failure);
-      given.future().fail(failure);
-      OutputLedger.settle(List.of(given.future()));
-    });
-  }
-
-  /** Does what the session asks for: ends streams, opens the producer, fails what waits. */
-  private void steer() {
-    if (session == null || opening == null || (session.awaitsAnswers() && routes.hasInFlight())) {
-      return;
-    }
-    if (session.takeInterrupt()) {
-      routes.interrupt();
-    }
-    AlmadiaException end = session.end();
-    if (end != null && bufferedBytes > 0) {
-      failWaiting(end);
-    } else if (bufferedBytes > 0 || (positionsWanted && session.positions().isEmpty())) {
-      opening.pump();
-    }
-  }
-
-  void locked(Runnable step) {
-    if (lock.isHeldByCurrentThread()) {
-      // An answer came before its callback was attached, so the callback runs in the middle of the
-      // step that made the call. That step must finish first: a lane may be about to send a batch.
-      completions.add(() -> locked(step));
-      return;
-    }
-    lock.lock();
-    try {
-      step.run();
-    } finally {
-      unlock();
-    }
-  }
-
-  /**
-   * Lets the lanes send, then releases the lock. Slow work and callers' code run after that: sealed
-   * batches are serialized and futures complete.
-   */
-  private void unlock() {
-    while (true) {
-      if (!closed) {
-        steer();
-        routes.pump();
-        accumulator.sealLingered();
-        steer();
-      }
-      List<PendingBatch> make = accumulator.takeSealed();
-      List<Runnable> run = List.copyOf(completions);
-      completions.clear();
-      if (make.isEmpty() && run.isEmpty()) {
-        lock.unlock();
-        return;
-      }
-      long number = ++lastCompleting;
-      completing.add(number);
-      lock.unlock();
-      make.forEach(PendingBatch::make);
-      run.forEach(Runnable::run);
-      lock.lock();
-      completing.remove(number);
-      changed.signalAll();
     }
   }
 }

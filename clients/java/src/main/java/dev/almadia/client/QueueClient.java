@@ -60,7 +60,9 @@ public final class QueueClient {
     this.timeout = timeout;
     this.group = group;
     this.topic = topic;
-    this.removals = new Removals(topic, new FailureLog(LoggerFactory.getLogger(QueueClient.class), System::nanoTime));
+    this.removals =
+        new Removals(
+            topic, new FailureLog(LoggerFactory.getLogger(QueueClient.class), System::nanoTime));
   }
 
   /** The queue group. */

@@ -8,9 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides which of a consumer's partitions delivers records next. Under the membership's lock.
- */
+/** Decides which of a consumer's partitions delivers records next. Under the membership's lock. */
 final class ReadyPartitions {
   private final PartitionCallbacks calls;
 

@@ -75,7 +75,9 @@ final class RecordRules {
                 "ids of " + topic,
                 "record ids remove no duplicates in topic '"
                     + topic
-                    + "'. To change that, run: almadia topics alter " + topic + " --config dedup.window=1h",
+                    + "'. To change that, run: almadia topics alter "
+                    + topic
+                    + " --config dedup.window=1h",
                 null);
           }
           return rules;

@@ -75,7 +75,9 @@ final class VersionCheck {
     };
   }
 
-  /** Credentials may fail only with some codes, and without trailers. This carries the real error. */
+  /**
+   * Credentials may fail only with some codes, and without trailers. This carries the real error.
+   */
   private static final class Refusal extends Exception {
     private Refusal(Throwable error) {
       super(null, error, false, false);
@@ -144,11 +146,12 @@ final class VersionCheck {
               .withCallCredentials(token)
               .withDeadlineAfter(LOOKUP_SECONDS, TimeUnit.SECONDS);
       // Other calls share the lookup, so it must not end with the gRPC context of this one.
-      executor.execute(Context.ROOT.wrap(() ->
-          ClientCalls.asyncUnaryCall(
-              channel.newCall(ClusterServiceGrpc.getGetServerInfoMethod(), options),
-              GetServerInfoRequest.getDefaultInstance(),
-              lookup)));
+      executor.execute(
+          Context.ROOT.wrap(() ->
+              ClientCalls.asyncUnaryCall(
+                  channel.newCall(ClusterServiceGrpc.getGetServerInfoMethod(), options),
+                  GetServerInfoRequest.getDefaultInstance(),
+                  lookup)));
       return lookup.verdict;
     }
   }

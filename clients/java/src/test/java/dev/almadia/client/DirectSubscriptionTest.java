@@ -153,7 +153,8 @@ class DirectSubscriptionTest {
           var client = client(cluster, 1);
           var reading = new Reading(client, 2, options)) {
         reading.more();
-        assertThat(cluster.node(1).calls).containsExactly("GetServerInfo", "Subscribe", "Subscribe");
+        assertThat(cluster.node(1).calls)
+            .containsExactly("GetServerInfo", "Subscribe", "Subscribe");
         assertThat(cluster.node(2).calls).isEmpty();
       }
     }

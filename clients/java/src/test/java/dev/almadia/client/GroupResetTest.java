@@ -27,8 +27,7 @@ class GroupResetTest {
   private final List<ResetOffsetsRequest> requests = new CopyOnWriteArrayList<>();
 
   /** A broker that fails with these errors, one after the other, and then answers. */
-  private ScriptedServer broker(StatusRuntimeException... failures)
-      throws Exception {
+  private ScriptedServer broker(StatusRuntimeException... failures) throws Exception {
     return new ScriptedServer(
         new GroupServiceGrpc.GroupServiceImplBase() {
           @Override

@@ -88,8 +88,7 @@ class ProducerTest {
   }
 
   /** Writes a record to each of 600 partitions, and checks the acknowledgements. */
-  private List<ProduceStreamBundle> bundlesOfOneFlush(int valueBytes)
-      throws Exception {
+  private List<ProduceStreamBundle> bundlesOfOneFlush(int valueBytes) throws Exception {
     var service = new ScriptedProducerService(1_000, 16 << 20, (stream, batch) -> null);
     service.answersBundlesWhole = true;
     service.partitions = 600;
@@ -146,22 +145,6 @@ class ProducerTest {
       assertThat(service.logCopy().stream().filter(value -> value.startsWith(name)))
           .containsExactlyElementsOf(IntStream.range(0, each).mapToObj(i -> name + i).toList());
     }
-  }
-
-  @Test
-  void anAnswerThatComesAtOnceWaitsForTheStepThatAsked() throws Exception {
-    List<String> order = new ArrayList<>();
-    try (var server = new ScriptedServer();
-        var client = clock.client(server);
-        var producer = client.producer("t", EACH_ALONE)) {
-      producer
-          .core()
-          .locked(() -> {
-            producer.core().locked(() -> order.add("answer"));
-            order.add("rest of the step");
-          });
-    }
-    assertThat(order).containsExactly("rest of the step", "answer");
   }
 
   @Test

@@ -72,9 +72,8 @@ class VersionCheckTest {
     };
   }
 
-  private static AlmadiaException failureOf(CompletableFuture<?> call) throws Exception {
-    return (AlmadiaException)
-        call.handle((result, failure) -> failure).get(HANG_SECONDS, TimeUnit.SECONDS);
+  private static AlmadiaException failureOf(CompletableFuture<?> call) {
+    return (AlmadiaException) catchThrowable(() -> call.get(HANG_SECONDS, TimeUnit.SECONDS)).getCause();
   }
 
   private void assertRefused(ThrowingCallable call) {
@@ -88,10 +87,12 @@ class VersionCheckTest {
                 + server.address()
                 + " runs version 0.6.0, and this client needs 0.7.0 or later; upgrade the brokers"
                 + " first")
-        .isInstanceOfSatisfying(AlmadiaException.class, e -> {
-          assertThat(e.reason()).isEqualTo("VERSION_TOO_OLD");
-          assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-        });
+        .isInstanceOfSatisfying(
+            AlmadiaException.class,
+            e -> {
+              assertThat(e.reason()).isEqualTo("VERSION_TOO_OLD");
+              assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+            });
   }
 
   @Test
@@ -113,10 +114,10 @@ class VersionCheckTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aProducerFailsItsRecordsAndOpensNoStream(boolean isIdempotent) throws Exception {
+  void aProducerFailsItsRecordsAndOpensNoStream(boolean isIdempotent) {
     answer = version("0.6.0");
     ProducerOptions defaults = ProducerOptions.defaults();
-    Producer producer = client.producer("t", isIdempotent ? defaults : defaults.withProducerId(""));
+    Producer producer = client.producer("t", isIdempotent ? defaults : defaults.withoutIdempotence());
     assertRefusal(failureOf(producer.send(KeyValues.record("key", "value"))));
     assertThat(producers.streams).hasValue(0);
   }
@@ -142,11 +143,7 @@ class VersionCheckTest {
   @Test
   void aWorkerEnds() {
     answer = version("0.6.0");
-    assertRefused(() -> {
-      try (var worker = client.worker(WorkerOptions.of("g", "t"), job -> {})) {
-        worker.await();
-      }
-    });
+    assertRefusal(failureOf(client.worker(WorkerOptions.of("g", "t"), job -> {}).ended()));
   }
 
   @ParameterizedTest
@@ -171,10 +168,11 @@ class VersionCheckTest {
 
   @Test
   void aBrokerThatIsNotUpYetIsAskedAgain() {
-    answer = out -> {
-      answer = version("0.6.0");
-      out.onError(Status.UNAVAILABLE.asException());
-    };
+    answer =
+        out -> {
+          answer = version("0.6.0");
+          out.onError(Status.UNAVAILABLE.asException());
+        };
     assertRefused(() -> client.produce(WRITE));
   }
 
