@@ -106,7 +106,8 @@ final class ProducerLock {
     changed.signalAll();
   }
 
-  /** Waits under the lock for a signal, and returns the time that is left. */
+  /** Waits under the lock for a signal, and returns the time that is left. The caller loops. */
+  @SuppressWarnings("WaitNotInLoop")
   long awaitNanos(long nanos) throws InterruptedException {
     return changed.awaitNanos(nanos);
   }

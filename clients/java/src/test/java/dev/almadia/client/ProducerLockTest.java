@@ -14,9 +14,9 @@ class ProducerLockTest {
     ProducerLock lock = new ProducerLock(List::of);
     List<String> order = new ArrayList<>();
     lock.locked(() -> {
-            lock.locked(() -> order.add("answer"));
-            order.add("rest of the step");
-          });
+      lock.locked(() -> order.add("answer"));
+      order.add("rest of the step");
+    });
     assertThat(order).containsExactly("rest of the step", "answer");
   }
 }

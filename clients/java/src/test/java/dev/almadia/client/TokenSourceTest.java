@@ -81,7 +81,8 @@ class TokenSourceTest {
         () ->
             switch (asked.incrementAndGet()) {
               case 1 -> throw new IOException("the issuer is down");
-              case 2 -> "token";
+              // The version check is a call too.
+              case 2, 3 -> "token";
               default -> throw new IllegalStateException("logged out");
             };
     try (ScriptedServer server = server();
@@ -96,7 +97,7 @@ class TokenSourceTest {
                 assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED);
               });
     }
-    assertThat(asked).hasValue(3);
+    assertThat(asked).hasValue(4);
   }
 
   /** No channel is used, so nothing is resolved or connected. */

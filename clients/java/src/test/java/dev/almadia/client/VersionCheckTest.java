@@ -73,7 +73,8 @@ class VersionCheckTest {
   }
 
   private static AlmadiaException failureOf(CompletableFuture<?> call) {
-    return (AlmadiaException) catchThrowable(() -> call.get(HANG_SECONDS, TimeUnit.SECONDS)).getCause();
+    return (AlmadiaException)
+        catchThrowable(() -> call.get(HANG_SECONDS, TimeUnit.SECONDS)).getCause();
   }
 
   private void assertRefused(ThrowingCallable call) {
@@ -117,7 +118,8 @@ class VersionCheckTest {
   void aProducerFailsItsRecordsAndOpensNoStream(boolean isIdempotent) {
     answer = version("0.6.0");
     ProducerOptions defaults = ProducerOptions.defaults();
-    Producer producer = client.producer("t", isIdempotent ? defaults : defaults.withoutIdempotence());
+    Producer producer =
+        client.producer("t", isIdempotent ? defaults : defaults.withoutIdempotence());
     assertRefusal(failureOf(producer.send(KeyValues.record("key", "value"))));
     assertThat(producers.streams).hasValue(0);
   }
