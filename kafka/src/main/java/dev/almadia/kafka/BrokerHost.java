@@ -6,8 +6,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.core.LeaderTable;
 import dev.almadia.broker.security.tls.WrongClients;
@@ -64,7 +62,7 @@ final class BrokerHost implements PortHost, ClusterView.Source {
 
   @Override
   public Decision<Ok> checkServing() {
-    return running.checkServing().then(ok -> Features.check(Feature.KAFKA, image()));
+    return running.checkServing();
   }
 
   @Override
@@ -121,9 +119,7 @@ final class BrokerHost implements PortHost, ClusterView.Source {
 
   @Override
   public String endpointOf(BrokerImage broker) {
-    return broker.brokerId() == brokerId()
-        ? ownEndpoint
-        : addresses.of(broker, Features.isUsed(Feature.KAFKA_LISTENERS, image()));
+    return broker.brokerId() == brokerId() ? ownEndpoint : addresses.of(broker);
   }
 
   @Override

@@ -14,14 +14,9 @@ import dev.almadia.internal.v1.KafkaListenerAddress;
  * @param isNamed see {@link KafkaConfig#hasNames}
  */
 record ListenerAddresses(String name, boolean isFirst, boolean isNamed) {
-  /**
-   * The broker's address; empty if it lacks the listener.
-   *
-   * @param areStored whether the cluster stores all listeners. Before that, it knows only each
-   *     broker's first address, which earlier versions gave to all clients
-   */
-  String of(BrokerImage broker, boolean areStored) {
-    if (!areStored || !isNamed || (isFirst && broker.kafkaListeners().isEmpty())) {
+  /** The broker's address; empty if it lacks the listener. */
+  String of(BrokerImage broker) {
+    if (!isNamed || (isFirst && broker.kafkaListeners().isEmpty())) {
       return broker.kafkaEndpoint();
     }
     for (KafkaListenerAddress listener : broker.kafkaListeners()) {

@@ -41,22 +41,17 @@ class ListenerAddressesTest {
   void namedListenersMatchByNameInAnyOrder() {
     BrokerImage other = broker("outside:1", "outside", "inside");
 
-    assertThat(INSIDE.of(other, true)).isEqualTo("inside:1");
-    assertThat(OUTSIDE.of(other, true)).isEqualTo("outside:1");
-    assertThat(INSIDE.of(broker("mesh:1", "mesh"), true)).isEmpty();
+    assertThat(INSIDE.of(other)).isEqualTo("inside:1");
+    assertThat(OUTSIDE.of(other)).isEqualTo("outside:1");
+    assertThat(INSIDE.of(broker("mesh:1", "mesh"))).isEmpty();
   }
 
   @Test
   void aListenerWithoutANameMatchesOnlyTheFirstOne() {
     var unnamed = new ListenerAddresses("default", true, false);
 
-    assertThat(unnamed.of(broker("inside:1", "inside", "default"), true)).isEqualTo("inside:1");
-    assertThat(INSIDE.of(broker("only:1"), true)).isEqualTo("only:1");
-    assertThat(OUTSIDE.of(broker("only:1"), true)).isEmpty();
-  }
-
-  @Test
-  void beforeTheClusterStoresListenersAllClientsGetTheFirstAddress() {
-    assertThat(OUTSIDE.of(broker("first:1"), false)).isEqualTo("first:1");
+    assertThat(unnamed.of(broker("inside:1", "inside", "default"))).isEqualTo("inside:1");
+    assertThat(INSIDE.of(broker("only:1"))).isEqualTo("only:1");
+    assertThat(OUTSIDE.of(broker("only:1"))).isEmpty();
   }
 }

@@ -11,6 +11,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.metadata.core.access.Passwords;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.security.CallRights;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.internal.v1.StoredPassword;
@@ -208,6 +209,6 @@ public final class TestPort implements PortHost {
 
   @Override
   public int featureLevel() {
-    return 2;
+    return FeatureLevels.NEWEST;
   }
 }

@@ -3,7 +3,6 @@ package dev.almadia.kafka.access;
 
 import static dev.almadia.v1.Permission.PERMISSION_CLUSTER_ADMINISTER;
 
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.kafka.admin.AdminRequests;
 import dev.almadia.kafka.api.Api;
 import dev.almadia.kafka.api.ApiHandler;
@@ -32,23 +31,23 @@ public final class AccessApis {
     var acls = new AclHandlers(cluster);
     var quotas = new QuotaHandlers(cluster);
     return List.of(
-        row(DescribeUserScramCredentialsRequestData.class, passwords::describe, Feature.PASSWORDS),
-        row(AlterUserScramCredentialsRequestData.class, passwords::alter, Feature.PASSWORDS),
-        row(DescribeAclsRequestData.class, acls::describe, Feature.ACLS),
-        row(CreateAclsRequestData.class, acls::create, Feature.ACLS),
-        row(DeleteAclsRequestData.class, acls::delete, Feature.ACLS),
-        row(DescribeClientQuotasRequestData.class, quotas::describe, Feature.ACLS),
-        row(AlterClientQuotasRequestData.class, quotas::alter, Feature.ACLS));
+        row(DescribeUserScramCredentialsRequestData.class, passwords::describe),
+        row(AlterUserScramCredentialsRequestData.class, passwords::alter),
+        row(DescribeAclsRequestData.class, acls::describe),
+        row(CreateAclsRequestData.class, acls::create),
+        row(DeleteAclsRequestData.class, acls::delete),
+        row(DescribeClientQuotasRequestData.class, quotas::describe),
+        row(AlterClientQuotasRequestData.class, quotas::alter));
   }
 
   private static <Q extends ApiMessage, R extends ApiMessage> Api row(
-      Class<Q> type, ApiHandler<Q, R> handler, Feature feature) {
+      Class<Q> type, ApiHandler<Q, R> handler) {
     ApiHandler<Q, R> checked =
         (context, request) -> {
           AdminRequests.requireClusterAccess(context, PERMISSION_CLUSTER_ADMINISTER);
           return handler.handle(context, request);
         };
-    return Api.of(type, checked, PERMISSION_CLUSTER_ADMINISTER).needing(feature);
+    return Api.of(type, checked, PERMISSION_CLUSTER_ADMINISTER);
   }
 
   /**

@@ -9,7 +9,6 @@ import com.google.common.math.DoubleMath;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.access.Principals;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.kafka.admin.AdminRequests;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.RequestContext;
@@ -141,9 +140,7 @@ record QuotaHandlers(ClusterView cluster) {
     PrincipalQuota.Builder quota =
         own != null
             ? own.toBuilder()
-            : none.toBuilder()
-                .setInheritsDefault(
-                    !principal.equals(Principals.DEFAULT) && cluster.uses(Feature.QUOTA_DEFAULTS));
+            : none.toBuilder().setInheritsDefault(!principal.equals(Principals.DEFAULT));
     for (var change : entry.ops()) {
       boolean isKnown = Set.of(IN, OUT).contains(change.key());
       if (!isKnown && change.remove()) {

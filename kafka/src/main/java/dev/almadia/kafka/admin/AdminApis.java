@@ -82,10 +82,7 @@ public final class AdminApis {
       ClusterView cluster, BrokerConfig settings, KafkaAdminCalls gate, GroupConfigs groups) {
     var configs =
         new TopicConfigMapping(
-            () ->
-                Math.min(
-                    settings.limits().maxBatchBytes(), TopicConfigs.batchBytesMax(cluster.image())),
-            cluster::uses,
+            Math.min(settings.limits().maxBatchBytes(), TopicConfigs.MAX_BATCH_BYTES_MAX),
             !settings.objects().address().equals(ObjectStoreConfig.in(settings.data()).address()));
     var topics = new TopicHandlers(cluster, settings, gate, configs);
     var metadata = new MetadataHandler(cluster, topics, gate);

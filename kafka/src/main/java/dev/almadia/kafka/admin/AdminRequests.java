@@ -6,7 +6,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.kafka.api.KafkaErrors;
@@ -113,9 +112,8 @@ public final class AdminRequests {
     return new PartitionOfTopic(topic, topic.partitions().get(name.partition()));
   }
 
-  static void requireValidName(String topic, MetadataImage image) {
-    Decision<?> check =
-        TopicNames.check("topic", topic).then(ok -> LongNames.checkTopic(topic, image));
+  static void requireValidName(String topic) {
+    Decision<?> check = TopicNames.check("topic", topic);
     if (check.isRefused()) {
       throw new InvalidTopicException(check.error().message());
     }

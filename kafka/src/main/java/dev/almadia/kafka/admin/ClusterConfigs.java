@@ -185,7 +185,7 @@ final class ClusterConfigs {
             "compact,delete",
             TopicConfigKeys.REMOTE_STORAGE,
             "true");
-    return new TopicConfigMapping(() -> batchBytesMax, feature -> true, true)
+    return new TopicConfigMapping(batchBytesMax, true)
         .withOverrides(Topic.getDefaultInstance(), configs, true)
         .getConfig();
   }

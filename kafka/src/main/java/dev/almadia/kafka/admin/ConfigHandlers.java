@@ -8,7 +8,6 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.TopicDefaultsCommands;
 import dev.almadia.broker.metadata.core.topics.Topics;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -220,7 +219,7 @@ final class ConfigHandlers {
   }
 
   private Topic topic(String name) {
-    AdminRequests.requireValidName(name, cluster.image());
+    AdminRequests.requireValidName(name);
     TopicImage topic = cluster.topic(name);
     if (topic == null) {
       throw new UnknownTopicOrPartitionException("The topic '" + name + "' does not exist.");
@@ -390,7 +389,7 @@ final class ConfigHandlers {
     List<AlterableConfig> edits =
         change.edits.stream().filter(edit -> ClusterConfigs.isDefault(edit.name())).toList();
     boolean namesDefaults = change.resource.name.isEmpty() && (change.replaces || !edits.isEmpty());
-    if (!namesDefaults || (!cluster.uses(Feature.TOPIC_DEFAULTS) && onlyDeletes(edits))) {
+    if (!namesDefaults) {
       return CompletableFuture.completedFuture(change);
     }
     TopicDefaults defaults = cluster.image().topicDefaults();
@@ -407,10 +406,6 @@ final class ConfigHandlers {
             .setValidateOnly(validateOnly);
     request.getUpdateMaskBuilder().addAllPaths(TopicDefaultsCommands.ALL);
     return context.invoke(TopicServiceGrpc.getUpdateTopicDefaultsMethod(), request.build());
-  }
-
-  private static boolean onlyDeletes(List<AlterableConfig> edits) {
-    return edits.stream().allMatch(edit -> edit.configOperation() == OpType.DELETE.id());
   }
 
   private static void checkEdits(Change change) {

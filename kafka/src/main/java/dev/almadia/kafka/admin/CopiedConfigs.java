@@ -2,7 +2,6 @@
 package dev.almadia.kafka.admin;
 
 import dev.almadia.broker.core.SafeText;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.codec.kafka.KafkaBatchCheck;
@@ -34,10 +33,10 @@ public final class CopiedConfigs {
    * Takes what is set on the topic, and those defaults of the source that would act differently
    * here.
    *
-   * @param level the feature level of an Almadia source; negative for any other
+   * @param kind what the source is
    */
   public static MirrorSource.Configs of(
-      List<DescribeConfigsResourceResult> described, long batchBytesMax, long level) {
+      List<DescribeConfigsResourceResult> described, long batchBytesMax, MirrorSource.Kind kind) {
     Map<String, String> values = new TreeMap<>();
     Set<String> leftOut = new TreeSet<>();
     for (DescribeConfigsResourceResult config : described) {
@@ -63,16 +62,16 @@ public final class CopiedConfigs {
               + batchBytesMax
               + ", and a batch above 10 MiB stops the copy");
     }
-    if (level >= 0
+    if (kind == MirrorSource.Kind.ALMADIA
         && TopicConfigKeys.valueOf(values, TopicConfigKeys.CLEANUP_POLICY).contains("compact")) {
-      // From 0.4.0 on, a lag that is not set shows Kafka's default only while compaction is off.
+      // In Almadia, a lag that is not set shows Kafka's default only while compaction is off.
       List<String> unset =
           described.stream()
               .filter(config -> config.configSource() != ConfigSource.TOPIC_CONFIG.id())
               .map(DescribeConfigsResourceResult::name)
               .filter(LAGS::contains)
               .toList();
-      if (unset.isEmpty() || level < Feature.MIRRORS.level()) {
+      if (unset.isEmpty()) {
         differences.add(
             "it is compacted here, and the source does not show whether it compacts it too; check that with 'almadia topics describe'");
       } else if (unset.stream().noneMatch(values::containsKey)) {
@@ -100,8 +99,7 @@ public final class CopiedConfigs {
 
   /** The topic with exactly these copied configs. Its local ones stay. */
   public static Topic apply(Topic topic, Map<String, String> copied, long batchBytesMax) {
-    // Mirrors need a feature level that has all features of the mapping.
-    var mapping = new TopicConfigMapping(() -> batchBytesMax, feature -> true, false);
+    var mapping = new TopicConfigMapping(batchBytesMax, false);
     Map<String, String> wanted = mapping.overridesOf(topic);
     wanted.keySet().removeIf(TopicMirrors::isCopied);
     wanted.putAll(copied);

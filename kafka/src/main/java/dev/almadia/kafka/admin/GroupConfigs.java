@@ -12,9 +12,7 @@ import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.access.Actions;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
 import dev.almadia.broker.queue.KafkaQueueCalls;
@@ -107,9 +105,7 @@ record GroupConfigs(
                       ConsumerConfigs.sessionTimeoutMs(config),
                       config.hasSessionTimeoutMs(),
                       "A member is removed after this much silence."));
-          if (cluster.uses(Feature.QUEUES)) {
-            rows.addAll(ShareConfigs.describe(shownTo(context, queueConfigOf(group))));
-          }
+          rows.addAll(ShareConfigs.describe(shownTo(context, queueConfigOf(group))));
           return rows.stream().map(GroupConfigs::withFallback).toList();
         });
   }
@@ -242,9 +238,6 @@ record GroupConfigs(
       RequestContext context, String group, QueueConfig settings) {
     boolean isMissing = queues.find(group).isEmpty();
     boolean onlyDeletes = settings.getKafkaConfigsMap().values().stream().allMatch(String::isEmpty);
-    if (onlyDeletes && !cluster.uses(Feature.QUEUES)) {
-      return CompletableFuture.completedFuture(null);
-    }
     var update = UpdateQueueGroupRequest.newBuilder().setGroup(group).setConfig(settings).build();
     var create =
         CreateQueueGroupRequest.newBuilder()
@@ -322,10 +315,6 @@ record GroupConfigs(
     }
     if (!GroupNames.isValid(group)) {
       throw Errors.INVALID_REQUEST.exception("The group's name is invalid.");
-    }
-    Decision<?> length = LongNames.checkGroup(group, cluster.image());
-    if (length.isRefused()) {
-      throw Errors.INVALID_REQUEST.exception(length.error().message());
     }
   }
 }

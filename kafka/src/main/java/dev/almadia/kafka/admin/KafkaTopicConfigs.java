@@ -36,8 +36,7 @@ public final class KafkaTopicConfigs {
   }
 
   /**
-   * Returns the topic as IncrementalAlterConfigs would leave it. It assumes all features, so a
-   * cluster that lacks one refuses the result.
+   * Returns the topic as IncrementalAlterConfigs would leave it.
    *
    * @param configs the configs to set; the value "default" removes one
    * @param batchBytesMax the brokers' limit
@@ -45,9 +44,7 @@ public final class KafkaTopicConfigs {
    */
   public static Edit apply(
       Topic topic, Map<String, String> configs, TopicDefaults defaults, long batchBytesMax) {
-    var mapping =
-        new InheritedConfigs(
-            new TopicConfigMapping(() -> batchBytesMax, feature -> true, true), defaults);
+    var mapping = new InheritedConfigs(new TopicConfigMapping(batchBytesMax, true), defaults);
     Map<String, String> wanted = mapping.overridesOf(topic);
     wanted.putAll(configs);
     Set<String> resets = new TreeSet<>(configs.keySet());

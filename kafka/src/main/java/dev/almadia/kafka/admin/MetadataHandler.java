@@ -4,7 +4,6 @@ package dev.almadia.kafka.admin;
 import dev.almadia.broker.cluster.KafkaAdminCalls;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.kafka.api.ApiHandler;
 import dev.almadia.kafka.api.ClusterView;
@@ -12,7 +11,6 @@ import dev.almadia.kafka.api.KeyedRows;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import io.grpc.Deadline;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -202,7 +200,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
         ? describe(context, topic)
         : failed(
             name,
-            TopicNames.isValid(name) && !LongNames.checkTopic(name, cluster.image()).isRefused()
+            TopicNames.isValid(name)
                 ? Errors.UNKNOWN_TOPIC_OR_PARTITION
                 : Errors.INVALID_TOPIC_EXCEPTION);
   }
@@ -253,7 +251,9 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
   }
 
   private void addReplicas(MetadataResponsePartition row, PartitionImage partition) {
-    List<Integer> inSync = inSyncBrokers(partition);
+    List<Integer> inSync =
+        PartitionImage.brokersOf(
+            Objects.requireNonNullElse(gate.inSyncOf(partition.raftGroupId()), List.of()));
     for (int brokerId : new LinkedHashSet<>(PartitionImage.brokersOf(partition.present()))) {
       int nodeId = cluster.nodeIdOf(brokerId);
       row.replicaNodes().add(nodeId);
@@ -263,21 +263,5 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
         row.isrNodes().add(nodeId);
       }
     }
-  }
-
-  /**
-   * A leader up to 0.5.0 does not tell who is in sync. All its replicas then count, except those
-   * that the metadata shows to be copying.
-   */
-  private List<Integer> inSyncBrokers(PartitionImage partition) {
-    List<Integer> told = gate.inSyncOf(partition.raftGroupId());
-    if (told != null) {
-      return PartitionImage.brokersOf(told);
-    }
-    List<Integer> brokerIds = new ArrayList<>(PartitionImage.brokersOf(partition.present()));
-    if (!partition.isSettled()) {
-      brokerIds.removeAll(Reassignment.copying(cluster.image().runningOperations(), partition));
-    }
-    return brokerIds;
   }
 }

@@ -50,15 +50,6 @@ record Reassignment(
     return leaving.isEmpty() ? null : new Reassignment(replicas, List.of(), leaving, null);
   }
 
-  /** The brokers that are known to be copying the partition: for a move, or after a lost disk. */
-  static List<Integer> copying(List<OperationImage> running, PartitionImage partition) {
-    Reassignment move = of(running, partition);
-    List<Integer> replaced = PartitionImage.brokersOf(partition.leaving());
-    return partition.replicas().stream()
-        .filter(id -> replaced.contains(id) || (move != null && move.adding.contains(id)))
-        .toList();
-  }
-
   private static List<Integer> without(List<Integer> ids, List<Integer> removed) {
     return ids.stream().filter(id -> !removed.contains(id)).distinct().toList();
   }

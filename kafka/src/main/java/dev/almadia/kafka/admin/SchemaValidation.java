@@ -35,8 +35,8 @@ final class SchemaValidation {
     }
   }
 
-  /** Throws INVALID_CONFIG for a check that the cluster cannot have yet. */
-  static void set(TopicConfig.Builder settings, Map<String, String> overrides, boolean isEnabled) {
+  /** Throws INVALID_CONFIG for a subject name strategy that the checks do not follow. */
+  static void set(TopicConfig.Builder settings, Map<String, String> overrides) {
     for (String name : overrides.keySet()) {
       if (isOtherStrategy(name, settings.build(), overrides)) {
         throw new InvalidConfigurationException(
@@ -48,20 +48,15 @@ final class SchemaValidation {
       }
     }
     settings.setSchemaKey(
-        after(TopicConfigKeys.KEY_VALIDATION, settings.getSchemaKey(), overrides, isEnabled));
+        after(TopicConfigKeys.KEY_VALIDATION, settings.getSchemaKey(), overrides));
     settings.setSchemaValue(
-        after(TopicConfigKeys.VALUE_VALIDATION, settings.getSchemaValue(), overrides, isEnabled));
+        after(TopicConfigKeys.VALUE_VALIDATION, settings.getSchemaValue(), overrides));
   }
 
-  private static SchemaCheck after(
-      String name, SchemaCheck before, Map<String, String> overrides, boolean isEnabled) {
+  private static SchemaCheck after(String name, SchemaCheck before, Map<String, String> overrides) {
     boolean isWanted = Boolean.parseBoolean(overrides.get(name));
     if (isWanted == demandsId(before)) {
       return before;
-    }
-    if (!isEnabled) {
-      throw new InvalidConfigurationException(
-          name + " needs feature level 3; run 'almadia cluster upgrade finish'");
     }
     return isWanted ? SchemaCheck.SCHEMA_CHECK_ID : SchemaCheck.SCHEMA_CHECK_UNSPECIFIED;
   }

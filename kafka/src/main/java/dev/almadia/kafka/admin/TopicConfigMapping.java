@@ -2,7 +2,6 @@
 package dev.almadia.kafka.admin;
 
 import com.google.protobuf.FieldMask;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicLabels;
@@ -20,9 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
@@ -75,7 +72,6 @@ final class TopicConfigMapping {
               TopicConfig.Builder::setLocalRetentionBytes));
 
   private final List<Mapped> mapped;
-  private final Predicate<Feature> isUsed;
 
   /** Without an object store, remote.storage.enable sets nothing, so the leader refuses it. */
   private final boolean hasStore;
@@ -87,8 +83,7 @@ final class TopicConfigMapping {
       ToLongFunction<TopicConfig> read,
       ObjLongConsumer<TopicConfig.Builder> write) {}
 
-  TopicConfigMapping(LongSupplier batchBytesMax, Predicate<Feature> isUsed, boolean hasStore) {
-    this.isUsed = isUsed;
+  TopicConfigMapping(long batchBytesMax, boolean hasStore) {
     this.hasStore = hasStore;
     mapped =
         List.of(
@@ -114,7 +109,7 @@ final class TopicConfigMapping {
                 TopicConfig.Builder::setRetentionBytes),
             new Mapped(
                 TopicConfigKeys.MAX_MESSAGE_BYTES,
-                overrides -> batchBytes(overrides, batchBytesMax.getAsLong()),
+                overrides -> batchBytes(overrides, batchBytesMax),
                 TopicConfig::getMaxBatchBytes,
                 TopicConfig.Builder::setMaxBatchBytes));
   }
@@ -135,10 +130,7 @@ final class TopicConfigMapping {
         Boolean.parseBoolean(TopicConfigKeys.valueOf(overrides, TopicConfigKeys.REMOTE_STORAGE));
     if (TopicTiering.isOn(settings) && !isWanted) {
       settings.setTiering(Tiering.TIERING_OFF);
-    } else if (!TopicTiering.isOn(settings)
-        && isWanted
-        && hasStore
-        && isUsed.test(Feature.OBJECT_STORE)) {
+    } else if (!TopicTiering.isOn(settings) && isWanted && hasStore) {
       settings.setTiering(Tiering.TIERING_ON);
       OF_TIERING.forEach(
           config -> config.write.accept(settings, config.settingFor.applyAsLong(overrides)));
@@ -147,17 +139,16 @@ final class TopicConfigMapping {
 
   /** The fields of a topic that its configs may change. */
   FieldMask changedFields() {
-    FieldMask.Builder mask =
-        FieldMask.newBuilder()
-            .addAllPaths(
-                List.of(
-                    "config.retention_time_ms",
-                    "config.retention_bytes",
-                    "config.max_batch_bytes",
-                    "labels"));
-    mask.addAllPaths(isUsed.test(Feature.OBJECT_STORE) ? TopicTiering.PATHS : List.of());
-    mask.addAllPaths(isUsed.test(Feature.SCHEMAS) ? SchemaValidation.PATHS : List.of());
-    return mask.addAllPaths(isUsed.test(Feature.SEGMENTS) ? TopicCompaction.PATHS : List.of())
+    return FieldMask.newBuilder()
+        .addAllPaths(
+            List.of(
+                "config.retention_time_ms",
+                "config.retention_bytes",
+                "config.max_batch_bytes",
+                "labels"))
+        .addAllPaths(TopicTiering.PATHS)
+        .addAllPaths(SchemaValidation.PATHS)
+        .addAllPaths(TopicCompaction.PATHS)
         .build();
   }
 
@@ -252,18 +243,10 @@ final class TopicConfigMapping {
     wanted.forEach((name, text) -> after.put(name, TopicConfigKeys.normalize(name, text)));
     Topic.Builder changed = topic.toBuilder();
     before.keySet().forEach(name -> changed.removeLabels(LABEL_PREFIX + name));
-    if (!isUsed.test(Feature.LONG_CONFIGS)
-        && changed.getLabelsCount() + after.size() > TopicLabels.LABELS_MAX) {
-      // Users of AlterConfigs write back every config that they have read. Defaults need no label.
-      after
-          .entrySet()
-          .removeIf(one -> one.getValue().equals(TopicConfigKeys.valueOf(Map.of(), one.getKey())));
-    }
     after.forEach((name, value) -> changed.putLabels(LABEL_PREFIX + name, value));
     boolean wasOn = TopicCompaction.isOn(topic.getConfig());
     boolean isOn =
-        isUsed.test(Feature.SEGMENTS)
-            && (wasOn || setsPolicy)
+        (wasOn || setsPolicy)
             && TopicConfigKeys.valueOf(after, TopicConfigKeys.CLEANUP_POLICY).contains("compact");
     TopicConfig.Builder settings = changed.getConfigBuilder();
     settings.setCompaction(isOn ? Compaction.COMPACTION_ON : Compaction.COMPACTION_UNSPECIFIED);
@@ -275,7 +258,7 @@ final class TopicConfigMapping {
           TopicConfigs.withDefaults(topic.getConfig()).getRetentionTimeMs());
     }
     setTiering(settings, after);
-    SchemaValidation.set(settings, after, isUsed.test(Feature.SCHEMAS));
+    SchemaValidation.set(settings, after);
     for (Mapped config : mappedIn(settings)) {
       long setting = config.settingFor.applyAsLong(after);
       if (setting != config.settingFor.applyAsLong(before)

@@ -33,7 +33,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
@@ -154,7 +153,7 @@ final class TopicHandlers {
   private CompletableFuture<CreatableTopicResult> createOne(
       RequestContext context, CreatableTopic wanted, boolean validateOnly) {
     AdminRequests.requireAccess(context, Permission.PERMISSION_TOPIC_MANAGE, wanted.name());
-    AdminRequests.requireValidName(wanted.name(), cluster.image());
+    AdminRequests.requireValidName(wanted.name());
     if (cluster.topic(wanted.name()) != null) {
       throw new TopicExistsException("Topic '" + wanted.name() + "' already exists.");
     }
@@ -175,10 +174,7 @@ final class TopicHandlers {
     }
     return context
         .invoke(TopicServiceGrpc.getCreateTopicMethod(), request.build())
-        .thenCompose(created ->
-            cluster
-                .awaitIds(LongStream.of(created.getTopic().getTopicId()))
-                .thenApply(known -> shownTo(context, resultOf(created.getTopic()))));
+        .thenApply(created -> shownTo(context, resultOf(created.getTopic())));
   }
 
   private InheritedConfigs inherited() {

@@ -139,8 +139,7 @@ public final class UnknownNames {
         (context, request) -> {
           var names = new UnknownNames(cluster, context);
           return names.handle(api, request, namesUnknown.test(names, request));
-        },
-        api.feature());
+        });
   }
 
   private CompletableFuture<ApiMessage> handle(Api api, ApiMessage request, boolean isUnknown) {

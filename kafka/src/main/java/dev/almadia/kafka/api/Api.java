@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.kafka.api;
 
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.v1.Permission;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -13,20 +12,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * One row of the table of APIs. The port serves all of its stable versions.
  *
  * @param permissions those that the handler checks; asking for another one is a defect
- * @param feature the cluster must use it
  */
-public record Api(
-    ApiKeys key, Set<Permission> permissions, ApiHandler<ApiMessage, ?> handler, Feature feature) {
-  /** An API that every cluster with a Kafka port has. */
-  public Api(ApiKeys key, Set<Permission> permissions, ApiHandler<ApiMessage, ?> handler) {
-    this(key, permissions, handler, Feature.KAFKA);
-  }
-
-  /** The same API, announced and served only once the cluster uses a feature. */
-  public Api needing(Feature needed) {
-    return new Api(key, permissions, handler, needed);
-  }
-
+public record Api(ApiKeys key, Set<Permission> permissions, ApiHandler<ApiMessage, ?> handler) {
   /** An API whose handler checks these permissions for each resource in a request. */
   public static <Q extends ApiMessage, R extends ApiMessage> Api of(
       Class<Q> type, ApiHandler<Q, R> handler, Permission first, Permission... more) {

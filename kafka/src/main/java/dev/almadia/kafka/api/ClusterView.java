@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -232,7 +231,7 @@ public final class ClusterView {
     return isProxy() ? UNKNOWN : KafkaBatches.leaderEpoch(topic.topicId(), term);
   }
 
-  /** The UUID of a topic. An id that does not come from {@link #image} needs {@link #awaitIds}. */
+  /** The UUID of a topic, which this broker need not know yet. */
   public Uuid uuidOf(long topicId) {
     return idsOf(image()).uuidOf(topicId);
   }
@@ -240,17 +239,6 @@ public final class ClusterView {
   /** The topic id in a UUID; 0 if it is none of this cluster's. */
   public long topicIdOf(Uuid id) {
     return idsOf(image()).topicIdOf(id);
-  }
-
-  /**
-   * Completes when {@link #uuidOf} is right for topic ids that another broker has sent, or fails
-   * with a retryable error. It waits only if this broker may have missed the end of an upgrade.
-   */
-  public CompletableFuture<?> awaitIds(LongStream topicIds) {
-    MetadataImage image = image();
-    return topicIds.allMatch(topicId -> TopicIds.isKnown(image, topicId))
-        ? CompletableFuture.completedFuture(true)
-        : source.metadataBarrier(null);
   }
 
   private TopicIds idsOf(MetadataImage image) {

@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -14,18 +12,15 @@ import org.apache.kafka.common.Uuid;
  *
  * <p>The lower half of a UUID is the topic id, which is the revision of the topic's creation. The
  * upper half derives from the cluster's id, because clients keep their UUIDs when an address moves
- * to another cluster. Topics from before {@link Feature#UNIQUE_TOPIC_IDS} keep an upper half that
- * all clusters share: a running client would take another UUID for a new topic. For that reason,
- * these rules must never change.
+ * to another cluster. Topics that were created below feature level 3, which means up to {@link
+ * MetadataImage#uniqueIdsRevision}, keep an upper half that all clusters share: a running client
+ * would take another UUID for a new topic. For that reason, these rules must never change.
  *
  * <p>The translation needs no topic, so it also works for a deleted one.
  */
 public final class TopicIds {
   /** "almadia" in ASCII. */
   private static final long SHARED_HALF = 0x616c6d6164696100L;
-
-  /** The feature has not begun, as far as this broker knows. */
-  private static final long NOT_BEGUN = Long.MAX_VALUE;
 
   private final String clusterId;
   private final long beginRevision;
@@ -40,35 +35,21 @@ public final class TopicIds {
   }
 
   public static TopicIds of(MetadataImage image) {
-    return new TopicIds(image.clusterId(), beginOf(image));
-  }
-
-  private static long beginOf(MetadataImage image) {
-    return Features.isUsed(Feature.UNIQUE_TOPIC_IDS, image) ? image.uniqueIdsRevision() : NOT_BEGUN;
+    return new TopicIds(image.clusterId(), image.uniqueIdsRevision());
   }
 
   /** Whether {@link #of} would give the same translation for this image. */
   boolean isOf(MetadataImage image) {
-    return beginRevision == beginOf(image) && clusterId.equals(image.clusterId());
+    return beginRevision == image.uniqueIdsRevision() && clusterId.equals(image.clusterId());
   }
 
-  /** False if the feature may have begun between the image and the creation of the topic. */
-  static boolean isKnown(MetadataImage image, long topicId) {
-    return topicId <= image.revision() || beginOf(image) != NOT_BEGUN;
-  }
-
-  /** The UUID of a topic for which {@link #isKnown} holds. */
   public Uuid uuidOf(long topicId) {
     return new Uuid(topicId > beginRevision ? ownHalf : SHARED_HALF, topicId);
   }
 
-  /**
-   * The topic id in a UUID; 0 if this cluster cannot have given it out. A broker that lags also
-   * understands the UUIDs of those that know the feature already.
-   */
+  /** The topic id in a UUID; 0 if this cluster cannot have given it out. */
   public long topicIdOf(Uuid id) {
     long topicId = id.getLeastSignificantBits();
-    boolean isAhead = beginRevision == NOT_BEGUN && id.getMostSignificantBits() == ownHalf;
-    return topicId > 0 && (isAhead || id.equals(uuidOf(topicId))) ? topicId : 0;
+    return topicId > 0 && id.equals(uuidOf(topicId)) ? topicId : 0;
   }
 }

@@ -2,7 +2,6 @@
 package dev.almadia.kafka.data;
 
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.queue.KafkaQueueCalls;
@@ -51,17 +50,15 @@ public final class DataApis {
             new FetchApiHandler(cluster, data, memory, usesSendfile),
             Permission.PERMISSION_TOPIC_READ),
         Api.of(
-                ShareFetchRequestData.class,
-                shares::fetch,
-                Permission.PERMISSION_GROUP_USE,
-                Permission.PERMISSION_TOPIC_READ)
-            .needing(Feature.QUEUES),
+            ShareFetchRequestData.class,
+            shares::fetch,
+            Permission.PERMISSION_GROUP_USE,
+            Permission.PERMISSION_TOPIC_READ),
         Api.of(
-                ShareAcknowledgeRequestData.class,
-                shares::acknowledge,
-                Permission.PERMISSION_GROUP_USE,
-                Permission.PERMISSION_TOPIC_READ)
-            .needing(Feature.QUEUES),
+            ShareAcknowledgeRequestData.class,
+            shares::acknowledge,
+            Permission.PERMISSION_GROUP_USE,
+            Permission.PERMISSION_TOPIC_READ),
         Api.of(
             ListOffsetsRequestData.class,
             offsets::listOffsets,

@@ -3,7 +3,6 @@ package dev.almadia.kafka.data;
 
 import com.google.common.base.Splitter;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.broker.partition.kafka.KafkaProduceSession;
@@ -51,10 +50,7 @@ final class ProduceHandlers {
   CompletableFuture<ProduceResponseData> produce(
       RequestContext context, ProduceRequestData request) {
     String name = Objects.requireNonNullElse(request.transactionalId(), "");
-    boolean isAllowed =
-        !name.isEmpty()
-            && cluster.uses(Feature.KAFKA_TRANSACTIONS)
-            && context.allows(Permission.PERMISSION_PRODUCER_USE, name);
+    boolean isAllowed = !name.isEmpty() && context.allows(Permission.PERMISSION_PRODUCER_USE, name);
     return new Produce(
             context,
             isAllowed

@@ -3,7 +3,6 @@ package dev.almadia.kafka.group;
 
 import static dev.almadia.v1.Permission.PERMISSION_GROUP_USE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_DESCRIBE;
-import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import com.google.common.base.Strings;
 import dev.almadia.broker.coordinator.core.kafka.ConsumerConfigs;
@@ -12,7 +11,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Principals;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.internal.v1.ConsumerHeartbeat;
 import dev.almadia.internal.v1.GroupRecord;
@@ -73,11 +71,6 @@ final class ConsumerHandlers {
     ApiError refusal = check(request, memberId);
     if (refusal.isFailure()) {
       return CompletableFuture.completedFuture(refused(refusal));
-    }
-    Decision<?> length = gate.checkLength(request.groupId());
-    if (length.isRefused()) {
-      return CompletableFuture.completedFuture(
-          refused(new ApiError(Errors.INVALID_GROUP_ID, length.error().message())));
     }
     return gate.sendAllowed(
             context,
@@ -145,12 +138,9 @@ final class ConsumerHandlers {
         ConsumerHeartbeat.newBuilder()
             .setClientId(SafeText.of(context.clientId()))
             .setClientHost(context.clientHost());
-    boolean hasFullAcls = cluster.uses(Feature.FULL_ACLS);
     // A caller that may read all topics now can be denied one later, while it stays a member.
-    if (hasFullAcls
-        ? !context.caller().principal().isEmpty() && !context.shows(Action.UNRESTRICTED, "")
-        : !context.shows(PERMISSION_TOPIC_READ, "")) {
-      heartbeat.addAllPrincipals(Principals.listOf(context.caller(), hasFullAcls));
+    if (!context.caller().principal().isEmpty() && !context.shows(Action.UNRESTRICTED, "")) {
+      heartbeat.addAllPrincipals(Principals.listOf(context.caller(), true));
     }
     Optional.ofNullable(request.rackId()).ifPresent(heartbeat::setRack);
     Optional.ofNullable(request.subscribedTopicRegex()).ifPresent(heartbeat::setRegex);

@@ -11,7 +11,6 @@ import static dev.almadia.v1.Permission.PERMISSION_TOPIC_READ;
 
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.kafka.api.Api;
@@ -57,7 +56,6 @@ import org.apache.kafka.common.protocol.Errors;
 /** The table of the group APIs, and the handlers that only pass a request to the coordinator. */
 public final class GroupApis {
   private static final int FIND_HAS_KEYS = 4;
-  private static final int FIND_OF_LIBRDKAFKA = 2;
   private static final byte KEY_IS_GROUP = 0;
   private static final byte KEY_IS_TRANSACTION = 1;
 
@@ -106,33 +104,28 @@ public final class GroupApis {
     ShareOffsets offsets = new ShareOffsets(cluster, shares);
     return List.of(
         Api.of(
-                ShareGroupHeartbeatRequestData.class,
-                shares::heartbeat,
-                PERMISSION_TOPIC_DESCRIBE,
-                Permission.PERMISSION_TOPIC_WRITE,
-                PERMISSION_GROUP_USE,
-                PERMISSION_TOPIC_READ)
-            .needing(Feature.QUEUES),
-        Api.of(ShareGroupDescribeRequestData.class, shares::describe, PERMISSION_GROUP_DESCRIBE)
-            .needing(Feature.QUEUES),
+            ShareGroupHeartbeatRequestData.class,
+            shares::heartbeat,
+            PERMISSION_TOPIC_DESCRIBE,
+            Permission.PERMISSION_TOPIC_WRITE,
+            PERMISSION_GROUP_USE,
+            PERMISSION_TOPIC_READ),
+        Api.of(ShareGroupDescribeRequestData.class, shares::describe, PERMISSION_GROUP_DESCRIBE),
         Api.of(
-                DescribeShareGroupOffsetsRequestData.class,
-                offsets::describe,
-                PERMISSION_GROUP_DESCRIBE,
-                PERMISSION_TOPIC_DESCRIBE)
-            .needing(Feature.QUEUES),
+            DescribeShareGroupOffsetsRequestData.class,
+            offsets::describe,
+            PERMISSION_GROUP_DESCRIBE,
+            PERMISSION_TOPIC_DESCRIBE),
         Api.of(
-                AlterShareGroupOffsetsRequestData.class,
-                offsets::alter,
-                PERMISSION_GROUP_MANAGE,
-                PERMISSION_TOPIC_READ)
-            .needing(Feature.QUEUES),
+            AlterShareGroupOffsetsRequestData.class,
+            offsets::alter,
+            PERMISSION_GROUP_MANAGE,
+            PERMISSION_TOPIC_READ),
         Api.of(
-                DeleteShareGroupOffsetsRequestData.class,
-                offsets::delete,
-                PERMISSION_GROUP_MANAGE,
-                PERMISSION_TOPIC_READ)
-            .needing(Feature.QUEUES));
+            DeleteShareGroupOffsetsRequestData.class,
+            offsets::delete,
+            PERMISSION_GROUP_MANAGE,
+            PERMISSION_TOPIC_READ));
   }
 
   private static List<Api> ofConsumers(ClusterView cluster, GroupApis groups) {
@@ -147,23 +140,18 @@ public final class GroupApis {
             PERMISSION_GROUP_DESCRIBE,
             PERMISSION_PRODUCER_DESCRIBE),
         Api.of(
-                ConsumerGroupHeartbeatRequestData.class,
-                consumers::heartbeat,
-                PERMISSION_GROUP_USE,
-                PERMISSION_TOPIC_DESCRIBE)
-            .needing(Feature.KAFKA_CONSUMER_PROTOCOL),
+            ConsumerGroupHeartbeatRequestData.class,
+            consumers::heartbeat,
+            PERMISSION_GROUP_USE,
+            PERMISSION_TOPIC_DESCRIBE),
         Api.of(
-                ConsumerGroupDescribeRequestData.class,
-                consumers::describe,
-                PERMISSION_GROUP_DESCRIBE)
-            .needing(Feature.KAFKA_CONSUMER_PROTOCOL),
+            ConsumerGroupDescribeRequestData.class, consumers::describe, PERMISSION_GROUP_DESCRIBE),
         Api.of(
-                TxnOffsetCommitRequestData.class,
-                writes::hold,
-                PERMISSION_PRODUCER_USE,
-                PERMISSION_GROUP_USE,
-                PERMISSION_TOPIC_READ)
-            .needing(Feature.KAFKA_TRANSACTIONS),
+            TxnOffsetCommitRequestData.class,
+            writes::hold,
+            PERMISSION_PRODUCER_USE,
+            PERMISSION_GROUP_USE,
+            PERMISSION_TOPIC_READ),
         Api.of(JoinGroupRequestData.class, groups::join, PERMISSION_GROUP_USE),
         Api.of(SyncGroupRequestData.class, groups::sync, PERMISSION_GROUP_USE),
         Api.of(HeartbeatRequestData.class, groups::heartbeat, PERMISSION_GROUP_USE),
@@ -221,17 +209,6 @@ public final class GroupApis {
       return CompletableFuture.completedFuture(
           none(key, Errors.INVALID_REQUEST)
               .setErrorMessage("Only groups and transactions have coordinators"));
-    }
-    if (isTransaction && !cluster.uses(Feature.KAFKA_TRANSACTIONS)) {
-      // librdkafka retries UNSUPPORTED_VERSION for ever. Java's client shows its message.
-      Errors error =
-          context.version() <= FIND_OF_LIBRDKAFKA
-              ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-              : Errors.UNSUPPORTED_VERSION;
-      return CompletableFuture.completedFuture(
-          none(key, error)
-              .setErrorMessage(
-                  "Transactions need a finished upgrade: run 'almadia cluster upgrade finish'"));
     }
     if (!context.allows(
         isTransaction ? PERMISSION_PRODUCER_DESCRIBE : PERMISSION_GROUP_DESCRIBE, key)) {

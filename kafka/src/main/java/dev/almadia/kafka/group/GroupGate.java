@@ -6,7 +6,6 @@ import static dev.almadia.v1.Permission.PERMISSION_GROUP_MANAGE;
 
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.RedriveGroups;
@@ -17,7 +16,6 @@ import dev.almadia.internal.v1.KafkaGroupRequest;
 import dev.almadia.internal.v1.KafkaGroupResponse;
 import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KafkaErrors;
-import dev.almadia.kafka.api.LongIds;
 import dev.almadia.kafka.api.RequestContext;
 import dev.almadia.v1.Permission;
 import java.util.ArrayList;
@@ -29,8 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -63,17 +59,10 @@ public final class GroupGate {
 
   private final ClusterView cluster;
   private final KafkaGroupCalls calls;
-  private final LongIds longIds;
 
   GroupGate(ClusterView cluster, KafkaGroupCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
-    this.longIds = new LongIds(cluster);
-  }
-
-  /** Refuses a name that needs a higher feature level. */
-  Decision<?> checkLength(String group) {
-    return longIds.checkGroup(group);
   }
 
   /** Sends a request that needs the permission on its group. */
@@ -112,14 +101,13 @@ public final class GroupGate {
                 () ->
                     calls.send(
                         request.toBuilder().setPrincipal(context.caller().principal()).build()))
-            .thenCompose(answer -> cluster.awaitIds(topicIdsOf(answer)).thenApply(known -> answer))
             .exceptionally(
                 thrown -> refusal(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)))
         : CompletableFuture.completedFuture(refusal(error));
   }
 
   private Errors check(KafkaGroupRequest request) {
-    if (!GroupNames.isValid(request.getGroup()) || checkLength(request.getGroup()).isRefused()) {
+    if (!GroupNames.isValid(request.getGroup())) {
       return request.hasDeleteGroup() ? Errors.GROUP_ID_NOT_FOUND : Errors.INVALID_GROUP_ID;
     }
     if ((request.hasDeleteGroup() || request.hasDeleteOffsets() || request.hasCommit())
@@ -151,20 +139,8 @@ public final class GroupGate {
             found
                 .map(record -> new Found(Errors.NONE, record))
                 .orElseGet(() -> new Found(Errors.GROUP_ID_NOT_FOUND)))
-        .thenCompose(found -> cluster.awaitIds(topicIdsOf(found.group())).thenApply(known -> found))
         .exceptionally(
             thrown -> new Found(KafkaErrors.ofCoordinator(thrown, Errors.NOT_COORDINATOR)));
-  }
-
-  private static LongStream topicIdsOf(KafkaGroupResponse answer) {
-    return answer.getAssignment().getTopicsList().stream().mapToLong(topic -> topic.getTopicId());
-  }
-
-  private static LongStream topicIdsOf(GroupRecord group) {
-    return Stream.concat(
-            group.getPartitionsList().stream().map(partition -> partition.getSource()),
-            group.getHeldList().stream().map(held -> held.getOffset().getSource()))
-        .mapToLong(source -> source.getTopicId());
   }
 
   /** Answers for each distinct group of a request, in order. Stops when the connection closes. */

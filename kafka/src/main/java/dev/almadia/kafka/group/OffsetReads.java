@@ -159,7 +159,7 @@ final class OffsetReads {
 
   /** A member under the consumer protocol must have its current epoch. */
   private static Errors checkMember(OffsetFetchRequestGroup wanted, GroupRecord group) {
-    // Kafka takes only a null id for a tool's, but release 0.3.0 took the empty one too.
+    // A tool sends no member id. Kafka demands null; this port also accepts an empty id.
     boolean isTool = Strings.isNullOrEmpty(wanted.memberId()) && wanted.memberEpoch() < 0;
     if (isTool || !group.getKafka().getIsConsumer()) {
       return Errors.NONE;

@@ -227,13 +227,13 @@ final class OffsetWrites {
         () -> new CommitQueue(context.executor(), context.call().context()::isCancelled));
   }
 
-  private KafkaOffset.Builder offsetOf(
+  private static KafkaOffset.Builder offsetOf(
       int partition, long committed, int leaderEpoch, @Nullable String note) {
     KafkaOffset.Builder offset =
         KafkaOffset.newBuilder()
             .setPartition(partition)
             .setOffset(committed)
-            .setKeepsNegative(committed < 0 && cluster.uses(Feature.NEGATIVE_OFFSETS))
+            .setKeepsNegative(committed < 0)
             .setNote(Objects.requireNonNullElse(note, ""));
     return leaderEpoch == ClusterView.UNKNOWN ? offset : offset.setLeaderEpoch(leaderEpoch);
   }

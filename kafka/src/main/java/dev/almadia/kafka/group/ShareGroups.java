@@ -11,7 +11,6 @@ import com.google.common.collect.Lists;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
-import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
@@ -20,7 +19,6 @@ import dev.almadia.broker.metadata.core.access.AclOp;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.ResourceKind;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.queue.KafkaQueueCalls;
 import dev.almadia.kafka.admin.ShareConfigs;
 import dev.almadia.kafka.api.ClusterView;
@@ -108,11 +106,6 @@ final class ShareGroups {
     }
     if (!GroupNames.isValid(group)) {
       return CompletableFuture.failedFuture(Errors.INVALID_GROUP_ID.exception());
-    }
-    Decision<?> length = LongNames.checkGroup(group, cluster.image());
-    if (length.isRefused()) {
-      return CompletableFuture.failedFuture(
-          Errors.INVALID_GROUP_ID.exception(length.error().message()));
     }
     return coordinates(group)
         .thenAcceptAsync(isHere -> require(isHere, Errors.NOT_COORDINATOR), context.executor());

@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
+import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.kafka.access.KafkaForms;
 import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.ApiKey;
@@ -65,13 +66,9 @@ public final class AccessListing {
     try (var calls =
         new SourceCalls(new SourceClient(mirror, "almadia-copy-access", () -> settings))) {
       AccessListing listing = new AccessListing(calls);
-      return switch (await(new AlmadiaCalls(calls).kind())) {
-        case KAFKA -> listing.ofKafka(acceptsCommonNames);
-        case ALMADIA -> listing.ofAlmadia();
-        case OLD_ALMADIA ->
-            throw new Refused(
-                "below feature level 4, Almadia shows its roles as ACLs that would allow more; finish the source's upgrade first");
-      };
+      return await(new AlmadiaCalls(calls).kind()) == MirrorSource.Kind.KAFKA
+          ? listing.ofKafka(acceptsCommonNames)
+          : listing.ofAlmadia();
     }
   }
 

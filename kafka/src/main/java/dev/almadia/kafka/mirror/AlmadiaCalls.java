@@ -4,7 +4,7 @@ package dev.almadia.kafka.mirror;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
-import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.mirror.MirrorSource.Kind;
 import dev.almadia.kafka.api.CarriedCalls;
 import io.grpc.MethodDescriptor;
@@ -18,43 +18,31 @@ import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Finds out whether a source is Almadia, and calls its gRPC methods. The kind goes by the cluster's
- * feature level, so all brokers of a rolling upgrade give the same answer. Any thread.
- */
+/** Finds out whether a source is Almadia, and calls its gRPC methods. Any thread. */
 final class AlmadiaCalls {
   /** Kafka's own cluster ids are in base64. */
   private static final Pattern CLUSTER_ID =
       Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-  /** The level of a source that is not Almadia. */
-  private static final long NO_LEVEL = -1;
+  /** Below this feature level, a source hides some of what a mirror must copy. */
+  private static final int SOURCE_LEVEL_MIN = 5;
 
   private final SourceCalls calls;
 
-  // Set by the client's thread. Only an old Almadia is asked again.
-  private volatile long knownLevel;
+  // The client's thread sets it. It stays null while the source is too old.
+  private volatile @Nullable Kind known;
 
   AlmadiaCalls(SourceCalls calls) {
     this.calls = calls;
   }
 
+  /** Fails if the source is an Almadia cluster that is too old. */
   CompletableFuture<Kind> kind() {
-    return level().thenApply(AlmadiaCalls::kindOf);
-  }
-
-  private static Kind kindOf(long level) {
-    if (level == NO_LEVEL) {
-      return Kind.KAFKA;
-    }
-    return level < Feature.WHOLE_MIRRORS.level() ? Kind.OLD_ALMADIA : Kind.ALMADIA;
-  }
-
-  /** A feature level that the source has reached; negative unless it is Almadia. */
-  CompletableFuture<Long> level() {
-    if (kindOf(knownLevel) != Kind.OLD_ALMADIA) {
-      return CompletableFuture.completedFuture(knownLevel);
+    Kind kind = known;
+    if (kind != null) {
+      return CompletableFuture.completedFuture(kind);
     }
     return SourceCalls.guarded(
         calls
@@ -63,20 +51,29 @@ final class AlmadiaCalls {
                 CLUSTER_ID.matcher(metadata.clusterId()).matches()
                     ? calls
                         .callAny(new ApiVersionsRequest.Builder(), ApiVersionsResponse.class)
-                        .thenApply(versions -> levelOf(versions.data()))
-                    : CompletableFuture.completedFuture(NO_LEVEL))
-            .thenApply(found -> knownLevel = found));
+                        .thenApply(versions -> kindOf(versions.data()))
+                    : CompletableFuture.completedFuture(Kind.KAFKA))
+            .thenApply(found -> known = found));
   }
 
   /**
    * Every Kafka moves replicas between disks, and Almadia hides that API from this client. Almadia
    * announces its feature level as the epoch.
    */
-  static long levelOf(ApiVersionsResponseData versions) {
+  static Kind kindOf(ApiVersionsResponseData versions) {
     requireAnswer(versions.errorCode());
-    return versions.apiKeys().find(ApiKeys.ALTER_REPLICA_LOG_DIRS.id) == null
-        ? Math.max(0, versions.finalizedFeaturesEpoch())
-        : NO_LEVEL;
+    if (versions.apiKeys().find(ApiKeys.ALTER_REPLICA_LOG_DIRS.id) != null) {
+      return Kind.KAFKA;
+    }
+    if (versions.finalizedFeaturesEpoch() < SOURCE_LEVEL_MIN) {
+      throw SourceClient.refused(
+          "the source is an Almadia cluster below feature level "
+              + SOURCE_LEVEL_MIN
+              + "; upgrade it to "
+              + FeatureLevels.firstVersionOf(SOURCE_LEVEL_MIN)
+              + " or later, and run 'almadia cluster upgrade finish' there");
+    }
+    return Kind.ALMADIA;
   }
 
   <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {
@@ -87,8 +84,7 @@ final class AlmadiaCalls {
             .thenApply(response -> {
               requireAnswer(response.data().errorCode());
               return CarriedCalls.answerOf(method, response.data())
-                  .orElseThrow(
-                      () -> SourceClient.refused("the source is not Almadia 0.5.0 or later"));
+                  .orElseThrow(() -> SourceClient.refused("the source is not Almadia"));
             }));
   }
 

@@ -123,10 +123,10 @@ public final class KafkaSource implements MirrorSource {
 
   @Override
   public CompletableFuture<Map<String, Configs>> configs(List<String> topics) {
-    return almadia.level().thenCompose(level -> configs(topics, level));
+    return kind().thenCompose(kind -> configs(topics, kind));
   }
 
-  private CompletableFuture<Map<String, Configs>> configs(List<String> topics, long level) {
+  private CompletableFuture<Map<String, Configs>> configs(List<String> topics, Kind kind) {
     CompletableFuture<Map<String, Configs>> last =
         CompletableFuture.completedFuture(new HashMap<>());
     for (List<String> some : Lists.partition(topics, CONFIGS_AT_ONCE)) {
@@ -149,7 +149,7 @@ public final class KafkaSource implements MirrorSource {
                             all.put(
                                 result.resourceName(),
                                 CopiedConfigs.of(
-                                    result.configs(), config.limits().maxBatchBytes(), level)));
+                                    result.configs(), config.limits().maxBatchBytes(), kind)));
                     return all;
                   }));
     }

@@ -74,7 +74,7 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
     } else if (kind != Kind.ALMADIA || !isWhole) {
       notes.add(
           MirrorCode.NOT_MIRRORED.note(
-              "schemas are copied only in a whole mirror of Almadia at feature level 4; copy a registry with 'almadia schemas import'"));
+              "schemas are copied only in a whole mirror of Almadia; copy a registry with 'almadia schemas import'"));
     }
     notes.add(
         MirrorCode.NOT_MIRRORED.note(
@@ -115,12 +115,11 @@ record SourceSurvey(SourceCalls calls, BrokerConfig config, Kind kind, boolean i
                   .map(ListedGroup::groupId)
                   .sorted()
                   .collect(Collectors.joining(", "));
-          return names.isEmpty() || (isWhole && kind != Kind.OLD_ALMADIA)
+          return names.isEmpty() || isWhole
               ? List.of()
               : List.of(
                   MirrorCode.NOT_MIRRORED.note(
-                      (isWhole ? "the source is below feature level 4" : "this mirror is not whole")
-                          + ", so share groups and queue groups are not mirrored: "
+                      "this mirror is not whole, so share groups and queue groups are not mirrored: "
                           + SafeText.of(names)));
         });
   }

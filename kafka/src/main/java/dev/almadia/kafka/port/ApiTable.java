@@ -2,7 +2,6 @@
 package dev.almadia.kafka.port;
 
 import dev.almadia.broker.core.SafeText;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.kafka.api.Api;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -33,12 +32,12 @@ final class ApiTable {
   /** Kafka's features. Consoles derive the release, 4.0, from the first. */
   private static final List<KafkaFeature> FEATURES =
       List.of(
-          new KafkaFeature("metadata.version", 25, Feature.KAFKA_CONSUMER_PROTOCOL),
-          new KafkaFeature("group.version", 1, Feature.KAFKA_CONSUMER_PROTOCOL),
-          new KafkaFeature("share.version", 1, Feature.QUEUES),
-          new KafkaFeature("transaction.version", 2, Feature.KAFKA_TRANSACTIONS));
+          new KafkaFeature("metadata.version", 25),
+          new KafkaFeature("group.version", 1),
+          new KafkaFeature("share.version", 1),
+          new KafkaFeature("transaction.version", 2));
 
-  private record KafkaFeature(String name, int level, Feature needed) {}
+  private record KafkaFeature(String name, int level) {}
 
   private final Map<ApiKeys, Api> apis = new EnumMap<>(ApiKeys.class);
   private final Set<String> loggedClients = ConcurrentHashMap.newKeySet();
@@ -55,14 +54,7 @@ final class ApiTable {
   }
 
   boolean isServed(ApiKeys key) {
-    Api api = apis.get(key);
-    return api == null
-        ? HANDSHAKE.contains(key)
-        : api.feature() == Feature.KAFKA || isUsed(api.feature());
-  }
-
-  private boolean isUsed(Feature feature) {
-    return feature.level() <= host.featureLevel();
+    return apis.containsKey(key) || HANDSHAKE.contains(key);
   }
 
   /** The row of a served API; null for those of the handshake. */
@@ -96,32 +88,30 @@ final class ApiTable {
                     .setMaxVersion(key.latestVersion(false)));
       }
     }
+    response.setFinalizedFeaturesEpoch(host.featureLevel());
     for (KafkaFeature feature : FEATURES) {
-      if (isUsed(feature.needed())) {
-        short level = (short) feature.level();
-        response.setFinalizedFeaturesEpoch(host.featureLevel());
-        response
-            .supportedFeatures()
-            .add(
-                new ApiVersionsResponseData.SupportedFeatureKey()
-                    .setName(feature.name())
-                    .setMinVersion(level)
-                    .setMaxVersion(level));
-        response
-            .finalizedFeatures()
-            .add(
-                new ApiVersionsResponseData.FinalizedFeatureKey()
-                    .setName(feature.name())
-                    .setMinVersionLevel(level)
-                    .setMaxVersionLevel(level));
-      }
+      short level = (short) feature.level();
+      response
+          .supportedFeatures()
+          .add(
+              new ApiVersionsResponseData.SupportedFeatureKey()
+                  .setName(feature.name())
+                  .setMinVersion(level)
+                  .setMaxVersion(level));
+      response
+          .finalizedFeatures()
+          .add(
+              new ApiVersionsResponseData.FinalizedFeatureKey()
+                  .setName(feature.name())
+                  .setMinVersionLevel(level)
+                  .setMaxVersionLevel(level));
     }
     return response;
   }
 
   /**
-   * Mirrors use Kafka's Java client, and since 0.5.0 they recognize Almadia by this missing API.
-   * Others are told of it, because franz-go would take a broker without it for Kafka 0.11.
+   * Mirrors use Kafka's Java client, and they recognize Almadia by this missing API. Others are
+   * told of it, because franz-go would take a broker without it for Kafka 0.11.
    */
   private static boolean isHidden(ApiKeys key, ApiVersionsRequestData client) {
     return key == ApiKeys.ALTER_REPLICA_LOG_DIRS

@@ -15,7 +15,7 @@ public interface PortHost {
    */
   Session open(Channel channel);
 
-  /** The cluster's feature level. */
+  /** The cluster's feature level. ApiVersions announces it, and mirrors read it there. */
   int featureLevel();
 
   /** Checks that the broker may serve Kafka's clients now. */

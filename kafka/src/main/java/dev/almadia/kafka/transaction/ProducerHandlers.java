@@ -6,16 +6,13 @@ import static dev.almadia.v1.Permission.PERMISSION_PRODUCER_USE;
 import static dev.almadia.v1.Permission.PERMISSION_TOPIC_WRITE;
 
 import dev.almadia.broker.coordinator.transaction.KafkaTransactionCalls;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.partition.kafka.KafkaAppends;
 import dev.almadia.internal.v1.KafkaEnd;
 import dev.almadia.internal.v1.KafkaParticipants;
 import dev.almadia.internal.v1.KafkaTransactionRequest;
 import dev.almadia.internal.v1.TransactionalIdRecord;
-import dev.almadia.kafka.api.ClusterView;
 import dev.almadia.kafka.api.KafkaErrors;
-import dev.almadia.kafka.api.LongIds;
 import dev.almadia.kafka.api.RequestContext;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -39,35 +36,23 @@ final class ProducerHandlers {
   private static final int KNOWS_FENCED = 2;
   private static final int END_RAISES_EPOCH = 5;
 
-  private final ClusterView cluster;
   private final KafkaAppends appends;
   private final KafkaTransactionCalls calls;
   private final int timeoutMsMax;
-  private final LongIds longIds;
   private final LateEnds lateEnds;
 
   ProducerHandlers(
-      ClusterView cluster,
-      KafkaAppends appends,
-      KafkaTransactionCalls calls,
-      LateEnds lateEnds,
-      int timeoutMsMax) {
+      KafkaAppends appends, KafkaTransactionCalls calls, LateEnds lateEnds, int timeoutMsMax) {
     this.lateEnds = lateEnds;
-    this.cluster = cluster;
     this.appends = appends;
     this.calls = calls;
     this.timeoutMsMax = timeoutMsMax;
-    this.longIds = new LongIds(cluster);
   }
 
   CompletableFuture<InitProducerIdResponseData> init(
       RequestContext context, InitProducerIdRequestData request) {
     String name = request.transactionalId();
-    // Before the upgrade is finished, this is the one error at which all clients stop instead of
-    // retrying.
-    if (name != null
-        && (!cluster.uses(Feature.KAFKA_TRANSACTIONS)
-            || !context.allows(PERMISSION_PRODUCER_USE, name))) {
+    if (name != null && !context.allows(PERMISSION_PRODUCER_USE, name)) {
       throw Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.exception();
     }
     if (name == null && !context.allowsAny(PERMISSION_TOPIC_WRITE)) {
@@ -172,10 +157,8 @@ final class ProducerHandlers {
         .setEpochMax(EPOCH_MAX);
   }
 
-  private boolean isValid(String name) {
-    return !name.isEmpty()
-        && name.getBytes(StandardCharsets.UTF_8).length <= GroupNames.BYTES_MAX
-        && !longIds.checkTransactionalId(name).isRefused();
+  private static boolean isValid(String name) {
+    return !name.isEmpty() && name.getBytes(StandardCharsets.UTF_8).length <= GroupNames.BYTES_MAX;
   }
 
   /** Fails with the error for a client of this version. */

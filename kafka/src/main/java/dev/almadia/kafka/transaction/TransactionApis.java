@@ -13,7 +13,6 @@ import dev.almadia.broker.coordinator.core.kafka.Regexes;
 import dev.almadia.broker.coordinator.transaction.KafkaTransactionCalls;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
 import dev.almadia.broker.partition.kafka.KafkaData;
 import dev.almadia.internal.v1.KafkaOffsetQuery;
@@ -37,7 +36,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -86,41 +84,35 @@ public final class TransactionApis {
       KafkaTransactionCalls calls,
       LateEnds lateEnds,
       int timeoutMsMax) {
-    var producers = new ProducerHandlers(cluster, data.appends(), calls, lateEnds, timeoutMsMax);
+    var producers = new ProducerHandlers(data.appends(), calls, lateEnds, timeoutMsMax);
     var operators = new TransactionApis(cluster, data, calls);
-    Stream<Api> apis =
-        Stream.of(
-            Api.of(
-                AddPartitionsToTxnRequestData.class,
-                new AddPartitionsHandler(cluster, producers),
-                PERMISSION_PRODUCER_USE,
-                PERMISSION_TOPIC_WRITE),
-            Api.of(
-                AddOffsetsToTxnRequestData.class,
-                producers::addOffsets,
-                PERMISSION_PRODUCER_USE,
-                PERMISSION_GROUP_USE),
-            Api.of(EndTxnRequestData.class, producers::end, PERMISSION_PRODUCER_USE),
-            Api.of(
-                DescribeTransactionsRequestData.class,
-                operators::describe,
-                PERMISSION_PRODUCER_DESCRIBE),
-            Api.of(
-                ListTransactionsRequestData.class, operators::list, PERMISSION_PRODUCER_DESCRIBE),
-            Api.of(
-                DescribeProducersRequestData.class,
-                operators::describeProducers,
-                PERMISSION_TOPIC_DESCRIBE),
-            Api.of(WriteTxnMarkersRequestData.class, operators::abort, PERMISSION_CLUSTER_OPERATE));
-    return Stream.concat(
-            Stream.of(
-                Api.of(
-                    InitProducerIdRequestData.class,
-                    producers::init,
-                    PERMISSION_TOPIC_WRITE,
-                    PERMISSION_PRODUCER_USE)),
-            apis.map(api -> api.needing(Feature.KAFKA_TRANSACTIONS)))
-        .toList();
+    return List.of(
+        Api.of(
+            InitProducerIdRequestData.class,
+            producers::init,
+            PERMISSION_TOPIC_WRITE,
+            PERMISSION_PRODUCER_USE),
+        Api.of(
+            AddPartitionsToTxnRequestData.class,
+            new AddPartitionsHandler(cluster, producers),
+            PERMISSION_PRODUCER_USE,
+            PERMISSION_TOPIC_WRITE),
+        Api.of(
+            AddOffsetsToTxnRequestData.class,
+            producers::addOffsets,
+            PERMISSION_PRODUCER_USE,
+            PERMISSION_GROUP_USE),
+        Api.of(EndTxnRequestData.class, producers::end, PERMISSION_PRODUCER_USE),
+        Api.of(
+            DescribeTransactionsRequestData.class,
+            operators::describe,
+            PERMISSION_PRODUCER_DESCRIBE),
+        Api.of(ListTransactionsRequestData.class, operators::list, PERMISSION_PRODUCER_DESCRIBE),
+        Api.of(
+            DescribeProducersRequestData.class,
+            operators::describeProducers,
+            PERMISSION_TOPIC_DESCRIBE),
+        Api.of(WriteTxnMarkersRequestData.class, operators::abort, PERMISSION_CLUSTER_OPERATE));
   }
 
   private CompletableFuture<DescribeTransactionsResponseData> describe(

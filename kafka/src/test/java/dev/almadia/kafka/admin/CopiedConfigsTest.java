@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
+import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.v1.Topic;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,22 +16,21 @@ class CopiedConfigsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "'', 3, false, 0",
-    "'', 2, true, 1",
-    "'', -1, true, 0",
-    "compaction: COMPACTION_ON, 3, true, 0",
-    "compaction: COMPACTION_ON compaction_min_age_ms: 0, 3, true, 0",
-    "compaction: COMPACTION_ON compaction_max_age_ms: 1000, 3, true, 0",
-    "compaction: COMPACTION_ON compaction_min_age_ms: 0 compaction_max_age_ms: 1000, 3, true, 1"
+    "'', ALMADIA, false, 0",
+    "'', KAFKA, true, 0",
+    "compaction: COMPACTION_ON, ALMADIA, true, 0",
+    "compaction: COMPACTION_ON compaction_min_age_ms: 0, ALMADIA, true, 0",
+    "compaction: COMPACTION_ON compaction_max_age_ms: 1000, ALMADIA, true, 0",
+    "compaction: COMPACTION_ON compaction_min_age_ms: 0 compaction_max_age_ms: 1000, ALMADIA, true, 1"
   })
   void aPolicyCompactsUnlessTheSourceShowsThatItIsOnlyALabel(
-      String config, long level, boolean compacts, int warnings) throws Exception {
+      String config, MirrorSource.Kind kind, boolean compacts, int warnings) throws Exception {
     Topic original =
         TextFormat.parse(
             "labels { key: 'kafka.cleanup.policy' value: 'compact' } config {" + config + "}",
             Topic.class);
     var described =
-        new TopicConfigMapping(() -> BATCH_BYTES, feature -> true, false)
+        new TopicConfigMapping(BATCH_BYTES, false)
             .describe(original).stream()
                 .map(row ->
                     new DescribeConfigsResourceResult()
@@ -39,7 +39,7 @@ class CopiedConfigsTest {
                         .setConfigSource(row.source().id()))
                 .toList();
 
-    var configs = CopiedConfigs.of(described, BATCH_BYTES, level);
+    var configs = CopiedConfigs.of(described, BATCH_BYTES, kind);
     Topic copy = CopiedConfigs.apply(Topic.getDefaultInstance(), configs.values(), BATCH_BYTES);
 
     assertThat(TopicCompaction.isOn(copy.getConfig())).isEqualTo(compacts);

@@ -31,8 +31,7 @@ class InheritedConfigsTest {
   private static final String POLICY = TopicConfigKeys.CLEANUP_POLICY;
   private static final Map<String, String> UNRELATED = Map.of("segment.bytes", "9000");
 
-  private final TopicConfigMapping mapping =
-      new TopicConfigMapping(() -> BATCH_BYTES, feature -> true, true);
+  private final TopicConfigMapping mapping = new TopicConfigMapping(BATCH_BYTES, true);
   private MetadataImage image = Images.upgraded(Images.formed(3), 5);
 
   private void setDefaults(TopicDefaults defaults) {

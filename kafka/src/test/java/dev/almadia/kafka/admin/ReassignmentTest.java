@@ -47,15 +47,14 @@ class ReassignmentTest {
   }
 
   @Test
-  void theDestinationOfAMoveCopiesUntilThePartitionSettles() {
-    assertThat(Reassignment.copying(MOVE, partition(List.of(3, 2), 1))).containsExactly(3);
-    assertThat(Reassignment.copying(MOVE, partition(List.of(3, 2)))).isEmpty();
+  void theDestinationOfAMoveIsAddedUntilThePartitionSettles() {
+    assertThat(Reassignment.of(MOVE, partition(List.of(3, 2), 1)).adding()).containsExactly(3);
+    assertThat(Reassignment.of(MOVE, partition(List.of(3, 2))).isUnfinished()).isFalse();
   }
 
   @Test
-  void aReplicaOnANewDiskCopiesButIsNoMove() {
+  void aReplicaOnANewDiskIsNoMove() {
     PartitionImage reseeded = partition(List.of(1, ReplicaId.of(2, 1)), 2);
-    assertThat(Reassignment.copying(List.of(), reseeded)).containsExactly(2);
     assertThat(Reassignment.of(List.of(), reseeded)).isNull();
   }
 }

@@ -18,7 +18,6 @@ import io.grpc.Deadline;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +27,7 @@ class TopicIdsTest {
   private static final long SHARED_HALF = 0x616c6d6164696100L;
 
   private final MetadataImage before = Images.with(formed("a", 2), "old", 1, 1);
-  private final MetadataImage after = Images.with(Images.upgraded(before, 3), "new", 1, 1);
+  private final MetadataImage after = Images.with(Images.upgraded(before, 5), "new", 1, 1);
   private final long oldId = after.topic("old").topicId();
   private final long newId = after.topic("new").topicId();
   private final Broker broker = new Broker();
@@ -43,11 +42,8 @@ class TopicIdsTest {
   }
 
   @Test
-  void aTopicKeepsItsIdWhenTheUpgradeIsFinished() {
+  void aTopicFromBelowLevelThreeKeepsTheSharedHalf() {
     Uuid released = new Uuid(SHARED_HALF, oldId);
-    assertThat(view.uuidOf(oldId)).isEqualTo(released);
-
-    broker.image = after;
 
     assertThat(view.uuidOf(oldId)).isEqualTo(released);
     assertThat(view.topic(released).name()).isEqualTo("old");
@@ -59,11 +55,11 @@ class TopicIdsTest {
     MetadataImage released = ReleasedMetadata.of("0.3.0");
     assertThat(released.featureLevel()).isEqualTo(2);
     assertThat(released.topics()).hasSizeGreaterThan(5);
-    MetadataImage upgraded = Images.with(ReleasedMetadata.upgraded(released, 3), "new", 1, 1);
+    MetadataImage upgraded = Images.with(ReleasedMetadata.upgraded(released, 5), "new", 1, 1);
     var restarted = new MetadataStateMachine();
     restarted.restore(ImageWriter.write(upgraded));
 
-    for (MetadataImage image : List.of(released, upgraded, restarted.image())) {
+    for (MetadataImage image : List.of(upgraded, restarted.image())) {
       broker.image = image;
       for (TopicImage topic : released.topics().values()) {
         Uuid id = new Uuid(SHARED_HALF, topic.topicId());
@@ -77,10 +73,8 @@ class TopicIdsTest {
 
   @Test
   void theIdOfAnotherClusterNamesNoTopic() {
-    broker.image = after;
-
-    for (int level : new int[] {2, 3}) {
-      Uuid foreign = TopicIds.of(formed("b", level)).uuidOf(newId);
+    for (Uuid foreign :
+        List.of(new Uuid(SHARED_HALF, newId), TopicIds.of(formed("b", 5)).uuidOf(newId))) {
       assertThat(view.topic(foreign)).isNull();
       assertThat(view.topicIdOf(foreign)).isZero();
     }
@@ -93,25 +87,14 @@ class TopicIdsTest {
     machine.restore(ImageWriter.write(after));
     broker.image = machine.image();
 
-    assertThat(view.uuidOf(oldId)).isEqualTo(TopicIds.of(before).uuidOf(oldId));
+    assertThat(view.uuidOf(oldId)).isEqualTo(new Uuid(SHARED_HALF, oldId));
     assertThat(view.uuidOf(newId)).isEqualTo(TopicIds.of(after).uuidOf(newId));
-  }
-
-  @Test
-  void aBrokerThatMayHaveMissedTheUpgradeWaitsBeforeItNamesANewerTopic() {
-    assertThat(view.awaitIds(LongStream.of(oldId))).isDone();
-    assertThat(view.awaitIds(LongStream.of(oldId, newId))).isNotDone();
-    assertThat(view.topicIdOf(TopicIds.of(after).uuidOf(newId))).isEqualTo(newId);
-
-    broker.image = after;
-
-    assertThat(view.awaitIds(LongStream.of(newId + 1))).isDone();
   }
 
   @Test
   void noIdLooksLikeAnOption() {
     for (int i = 0; i < 500; i++) {
-      assertThat(TopicIds.of(formed("c" + i, 3)).uuidOf(9).toString()).doesNotStartWith("-");
+      assertThat(TopicIds.of(formed("c" + i, 5)).uuidOf(9).toString()).doesNotStartWith("-");
     }
   }
 
@@ -123,7 +106,7 @@ class TopicIdsTest {
 
   /** A broker that never catches up by itself. */
   private final class Broker implements ClusterView.Source {
-    MetadataImage image = before;
+    MetadataImage image = after;
 
     @Override
     public int brokerId() {

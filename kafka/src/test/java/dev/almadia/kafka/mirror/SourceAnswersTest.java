@@ -3,6 +3,7 @@ package dev.almadia.kafka.mirror;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.broker.mirror.MirrorSource;
 import dev.almadia.broker.mirror.core.SourcePartition;
@@ -112,7 +113,20 @@ class SourceAnswersTest {
         .apiKeys()
         .add(new ApiVersionsResponseData.ApiVersion().setApiKey(ApiKeys.ALTER_REPLICA_LOG_DIRS.id));
 
-    assertThat(AlmadiaCalls.levelOf(versions)).isNegative();
+    assertThat(AlmadiaCalls.kindOf(versions)).isEqualTo(MirrorSource.Kind.KAFKA);
+  }
+
+  @Test
+  void anAlmadiaBelowLevelFiveIsRefusedWithTheRemedy() throws Exception {
+    serveFetches();
+    var versions = new ApiVersionsResponseData();
+
+    for (long epoch : new long[] {-1, 3, 4}) {
+      assertThatThrownBy(() -> AlmadiaCalls.kindOf(versions.setFinalizedFeaturesEpoch(epoch)))
+          .hasMessageContainingAll("upgrade it to 0.6.0 or later", "upgrade finish");
+    }
+    assertThat(AlmadiaCalls.kindOf(versions.setFinalizedFeaturesEpoch(5)))
+        .isEqualTo(MirrorSource.Kind.ALMADIA);
   }
 
   @Test
@@ -122,6 +136,6 @@ class SourceAnswersTest {
             AlterReplicaLogDirsRequestData.class,
             (context, request) -> completedFuture(new AlterReplicaLogDirsResponseData())));
 
-    assertThat(new AlmadiaCalls(calls).kind().get()).isNotEqualTo(MirrorSource.Kind.KAFKA);
+    assertThat(new AlmadiaCalls(calls).kind().get()).isEqualTo(MirrorSource.Kind.ALMADIA);
   }
 }
