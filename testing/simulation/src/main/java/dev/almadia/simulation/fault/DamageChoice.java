@@ -2,8 +2,6 @@
 package dev.almadia.simulation.fault;
 
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.server.RunningBroker;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.core.EntryId;
@@ -122,7 +120,7 @@ public final class DamageChoice {
     boolean hasWholeMajority =
         kept.stream().filter(log -> log.badIndexes().isEmpty()).count() > voters.size() / 2;
     boolean isCommitted = id.index() <= cluster.world().invariants().committed(groupId);
-    if (!Features.isUsed(Feature.ENTRY_REPAIRS, cluster.image()) || !isCommitted || losesId) {
+    if (!isCommitted || losesId) {
       return isSettled && hasWholeMajority && (copies > 0 || !isCommitted);
     }
     // A move may remove any voter before the damage is noticed.

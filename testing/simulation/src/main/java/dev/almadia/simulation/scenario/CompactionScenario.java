@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.scenario;
 
-import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.simulation.fault.Intensity;
 import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -52,7 +52,7 @@ final class CompactionScenario {
             (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, false));
   }
 
-  /** The same variants with an object store, and some more. Some have no epochs yet. */
+  /** The same variants with an object store, and some more. Some run at the previous level. */
   static Scenario drawTiered(Scenario scenario, SimRandom seed) {
     Scenario variant =
         draw(
@@ -62,7 +62,7 @@ final class CompactionScenario {
             losesDisks ->
                 (world, cluster) -> CompactionWorkload.start(world, cluster, !losesDisks, true));
     return seed.split("level").chance(0.25)
-        ? variant.withFeatureLevel(Feature.OBJECT_STORE.level())
+        ? variant.withFeatureLevel(FeatureLevels.NEWEST - 1)
         : variant;
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.scenario;
 
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.simulation.fault.Intensity;
 import dev.almadia.simulation.fault.kinds.FaultKinds;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -55,8 +54,6 @@ final class DamageScenario {
     if (random.chance(0.2)) {
       variant.with(new Consumers(1, 2));
     }
-    return random.chance(0.25)
-        ? variant.withFeatureLevel(Feature.ENTRY_REPAIRS.level() - 1)
-        : variant;
+    return variant;
   }
 }

@@ -53,7 +53,7 @@ class EntryRepairsTest {
 
   @Test
   void threeReplicasHealEachOtherAndCopyOnlyWhatIsDamaged() {
-    start(3, 0, 4);
+    start(3, 0);
     for (int id = 1; id <= 3; id++) {
       damage(id, id, Flaw.WRONG_BYTES);
       damage(id, id % 3 + 1, Flaw.BAD_SECTOR);
@@ -71,7 +71,7 @@ class EntryRepairsTest {
 
   @Test
   void aLeaderIsRepairedForAFollowerThatCatchesUp() {
-    start(3, 0, 4);
+    start(3, 0);
     int leader = raft(1).view(group).leaderId();
     cluster
         .broker(leader == 3 ? 2 : 3)
@@ -87,7 +87,7 @@ class EntryRepairsTest {
 
   @Test
   void replicasThatDoNotStartHealEachOther() {
-    start(3, 0, 4);
+    start(3, 0);
     cluster.brokers().forEach(one -> one.kill(false));
     for (long id : List.of(group, MetadataImage.METADATA_GROUP)) {
       for (SimBroker one : cluster.brokers().subList(0, 2)) {
@@ -105,7 +105,7 @@ class EntryRepairsTest {
 
   @Test
   void aFindingNamesAllRangesOutlivesARestartAndEndsWithAGoodRead() {
-    start(1, 0, 4);
+    start(1, 0);
     damage(1, 2, Flaw.PASSING_ERROR);
     damage(1, 6, Flaw.PASSING_ERROR);
     damage(1, 7, Flaw.PASSING_ERROR);
@@ -139,8 +139,8 @@ class EntryRepairsTest {
   }
 
   @Test
-  void theOwnCacheGivesACopyBeforeTheUpgradeIsFinished() {
-    start(1, 1 << 20, 3);
+  void theOwnCacheGivesACopy() {
+    start(1, 1 << 20);
     damage(1, 4, Flaw.WRONG_BYTES);
 
     assertThat(verify().getEqual()).isFalse();
@@ -149,21 +149,8 @@ class EntryRepairsTest {
   }
 
   @Test
-  void noPeerIsAskedBeforeTheUpgradeIsFinished() {
-    start(3, 0, 3);
-    damage(2, 4, Flaw.WRONG_BYTES);
-
-    assertThat(verify().getEqual()).isFalse();
-    cluster.runFor(2_000);
-
-    assertThat(
-            cluster.broker(2).running().meters().get("almadia.repaired.entries").counter().count())
-        .isZero();
-  }
-
-  @Test
   void aReplicaThatDidNotStartIsDeletedWithItsTopic() {
-    start(1, 0, 4);
+    start(1, 0);
     cluster.broker(1).kill(false);
     damage(1, 11, Flaw.WRONG_BYTES);
     cluster.broker(1).disk().damageHeader(group, first + 11, Flaw.WRONG_BYTES);
@@ -181,7 +168,7 @@ class EntryRepairsTest {
 
   @Test
   void theStoredCommitIndexProvesCopiesForReplicasWithoutAnyHeader() {
-    start(3, 0, 4);
+    start(3, 0);
     cluster.brokers().forEach(one -> one.kill(false));
     for (SimBroker one : cluster.brokers().subList(0, 2)) {
       for (long index = 1; index <= one.diskLastIndex(group); index++) {
@@ -197,16 +184,13 @@ class EntryRepairsTest {
 
   @Test
   void aBrokerThatCannotApplyItsMetadataRegistersOnce() {
-    // At this level, the metadata is neither repaired nor rebuilt.
-    start(3, 0, 2);
+    start(3, 0);
     cluster.broker(3).kill(false);
-    cluster
-        .broker(3)
-        .disk()
-        .damagePayload(
-            MetadataImage.METADATA_GROUP,
-            cluster.broker(3).diskLastIndex(MetadataImage.METADATA_GROUP),
-            Flaw.PASSING_ERROR);
+    // No replica can read the entry, so the metadata is neither repaired nor rebuilt.
+    long index = cluster.broker(3).diskLastIndex(MetadataImage.METADATA_GROUP);
+    for (SimBroker broker : cluster.brokers()) {
+      broker.disk().damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.PASSING_ERROR);
+    }
 
     cluster.broker(3).start();
     cluster.runFor(4_000);
@@ -220,7 +204,7 @@ class EntryRepairsTest {
 
   @Test
   void repairsUseOnlyAPartOfTheReserveOfAFullDisk() {
-    start(3, 0, 4);
+    start(3, 0);
     cluster.broker(2).disk().fill(300_000);
     cluster.broker(3).disk().fill(900_000);
     cluster.runFor(1_000);
@@ -235,7 +219,7 @@ class EntryRepairsTest {
 
   @Test
   void aBrokerWithoutUsableMetadataStillGivesItsEntries() {
-    start(2, 0, 4);
+    start(2, 0);
     cluster.broker(2).kill(false);
     for (long id : List.of(group, MetadataImage.METADATA_GROUP)) {
       for (SimBroker one : cluster.brokers()) {
@@ -253,14 +237,13 @@ class EntryRepairsTest {
     assertThat(raft(2).view(MetadataImage.METADATA_GROUP)).isNull();
   }
 
-  private void start(int brokers, long cacheBytes, int featureLevel) {
+  private void start(int brokers, long cacheBytes) {
     var limits =
         new BrokerLimits(
             4, 1 << 16, 1 << 16, 0, cacheBytes, 4, 10_000, 100, 1 << 20, 1 << 20, Limits.DEFAULT);
     cluster =
         new SimCluster(
             new SimRandom(1), new ClusterOptions(brokers, 1, limits, 200, 20, false, 0, 0), null);
-    cluster.brokers().forEach(one -> one.limitFeatureLevel(featureLevel));
     cluster.brokers().forEach(SimBroker::start);
     awaitRest();
     client = cluster.newClient();

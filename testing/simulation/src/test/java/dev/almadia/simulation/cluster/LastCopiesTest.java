@@ -9,7 +9,6 @@ import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.partition.read.SharedPolls.Limits;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.config.ReplicaId;
@@ -42,8 +41,6 @@ import org.junit.jupiter.api.Test;
 @Tag("integration")
 class LastCopiesTest {
   private static final long GROUP = MetadataImage.FIRST_PARTITION_RAFT_GROUP;
-  private static final int WITH_REPAIRS = Feature.ENTRY_REPAIRS.level();
-  private static final int WITHOUT_REPAIRS = WITH_REPAIRS - 1;
 
   /** A broker would repair a cached entry from its own memory. */
   private static final BrokerLimits WITHOUT_CACHE =
@@ -54,24 +51,25 @@ class LastCopiesTest {
           new SimRandom(1), new ClusterOptions(3, 1, WITHOUT_CACHE, 200, 20, false, 0, 0), null);
 
   @Test
-  void lastingDamageIsRebuiltOnlyFromAReplicaThatHasReadEverything() {
-    start(WITHOUT_REPAIRS, 2, 3, 1);
-    disk(1).damagePayload(GROUP, 5, Flaw.WRONG_BYTES);
-    await(() -> !raft(1).damage(GROUP).isEmpty());
-    disk(2).damagePayload(GROUP, 25, Flaw.WRONG_BYTES);
-    disk(3).damagePayload(GROUP, 25, Flaw.PASSING_ERROR);
+  void aBlockedReplicaIsRebuiltOnlyFromAReplicaThatHasReadEverything() {
+    start(1, 2, 3);
+    blockAtATrimmedEntry(3);
+    produce(5);
+    long index = raft(1).view(GROUP).lastIndex() - 2;
+    List.of(1, 3).forEach(id -> disk(id).damagePayload(GROUP, index, Flaw.WRONG_BYTES));
+    disk(2).damagePayload(GROUP, index, Flaw.PASSING_ERROR);
 
-    cluster.runFor(30_000);
-    assertThat(partition().target()).containsExactly(2, 3, 1);
+    cluster.runFor(60_000);
+    assertThat(partition().target()).containsExactly(1, 2, 3);
 
-    disk(3).endPassingErrors();
-    await(() -> isRebuilt(1) && isRebuilt(2));
+    disk(2).endPassingErrors();
+    await(() -> isRebuilt(3));
     SimClusterTest.rests(cluster);
   }
 
   @Test
   void aRepairedReplicaStaysIfTheOthersHaveDamageThatTheyDoNotKnowYet() {
-    start(WITHOUT_REPAIRS, 2, 3, 1);
+    start(2, 3, 1);
     repair(1);
     List.of(2, 3).forEach(id -> disk(id).damagePayload(GROUP, 25, Flaw.WRONG_BYTES));
     cluster.broker(1).start();
@@ -84,7 +82,7 @@ class LastCopiesTest {
 
   @Test
   void aDirectoryIsSetAsideOnlyAfterTheOthersHaveReadTheirCopies() {
-    start(WITHOUT_REPAIRS, 2, 3, 1);
+    start(2, 3, 1);
     String incarnation = disk(1).incarnation();
     cluster.broker(1).keepDown();
     List.of(2, 3).forEach(id -> disk(id).damagePayload(GROUP, 25, Flaw.PASSING_ERROR));
@@ -101,7 +99,7 @@ class LastCopiesTest {
 
   @Test
   void aReplicaThatNeedsAnEntryWhichTheOthersHaveTrimmedIsRebuilt() {
-    start(WITH_REPAIRS, 1, 2, 3);
+    start(1, 2, 3);
     blockAtATrimmedEntry(3);
 
     await(() -> isRebuilt(3));
@@ -122,20 +120,11 @@ class LastCopiesTest {
   }
 
   @Test
-  void lastingDamageOfTheMetadataIsRebuilt() {
-    start(WITHOUT_REPAIRS, 1);
-    long index = raft(1).view(MetadataImage.METADATA_GROUP).firstIndex();
-    disk(1).damagePayload(MetadataImage.METADATA_GROUP, index, Flaw.WRONG_BYTES);
-
-    awaitWithRestarts(() -> cluster.broker(1).diskReplica(MetadataImage.METADATA_GROUP) > 1);
-    SimClusterTest.rests(cluster);
-    assertThat(raft(1).view(GROUP).highWatermark()).isEqualTo(30);
-  }
-
-  @Test
   void aLowerReplicationFactorKeepsTheOnlyIntactCopy() {
-    start(WITHOUT_REPAIRS, 1, 2);
-    disk(1).damagePayload(GROUP, 5, Flaw.PASSING_ERROR);
+    start(1, 2);
+    disk(1).damagePayload(GROUP, 5, Flaw.WRONG_BYTES);
+    // Broker 1 cannot be repaired until broker 2 can read its copy again.
+    disk(2).damagePayload(GROUP, 5, Flaw.PASSING_ERROR);
     MetadataCommand.Builder lower = MetadataCommand.newBuilder();
     lower
         .getStartOperationBuilder()
@@ -158,13 +147,14 @@ class LastCopiesTest {
                 .toString())
         .contains("its old replicas are kept");
 
-    disk(1).endPassingErrors();
+    disk(2).endPassingErrors();
     await(() -> partition().hasOnly(1));
+    assertThat(disk(1).find(GROUP).badIndexes()).isEmpty();
   }
 
   @Test
   void aRecoveryTakesTheNewestRepairedLogAndItsLoserRepairsIt() {
-    start(WITH_REPAIRS, 1, 2, 3);
+    start(1, 2, 3);
     cluster.broker(3).kill(false);
     produce(10);
     repair(1);
@@ -189,7 +179,7 @@ class LastCopiesTest {
 
   @Test
   void aDamagedSurvivorKeepsItsRecords() {
-    start(WITHOUT_REPAIRS, 1, 2, 3);
+    start(1, 2, 3);
     List.of(2, 3).forEach(id -> cluster.broker(id).keepDown());
     disk(1).damagePayload(GROUP, 5, Flaw.WRONG_BYTES);
     await(() -> !raft(1).damage(GROUP).isEmpty());
@@ -202,7 +192,7 @@ class LastCopiesTest {
 
   @Test
   void anUnfinishedCopyGoesOnIfNothingElseIsLeft() {
-    start(WITHOUT_REPAIRS, 3);
+    start(3);
     cluster.broker(3).kill(false);
     disk(3).damagePayload(GROUP, 20, Flaw.WRONG_BYTES);
     cluster.broker(3).start();
@@ -223,7 +213,7 @@ class LastCopiesTest {
 
   @Test
   void aLongerLogThatCannotStartIsNamedAndSetAside() {
-    start(WITHOUT_REPAIRS, 1, 2, 3);
+    start(1, 2, 3);
     cluster.broker(3).kill(false);
     produce(10);
     cluster.broker(2).keepDown();
@@ -243,7 +233,7 @@ class LastCopiesTest {
 
   @Test
   void aFollowerBehindAnUnreadableEntryIsNoCopyOfIt() {
-    start(WITH_REPAIRS, 1, 2, 3);
+    start(1, 2, 3);
     cluster.broker(3).kill(false);
     produce(10);
     cluster.broker(2).keepDown();
@@ -266,7 +256,7 @@ class LastCopiesTest {
 
   @Test
   void metadataReplicasThatARecoveryHasEndedDoNotResume() {
-    start(WITH_REPAIRS, 1, 2, 3);
+    start(1, 2, 3);
     cluster.broker(3).kill(false);
     produce(10);
     cluster.runFor(2_000);
@@ -298,8 +288,7 @@ class LastCopiesTest {
   }
 
   /** The invariants allow neither a second history nor faults on a majority, so they end. */
-  private void start(int level, Integer... brokers) {
-    cluster.brokers().forEach(broker -> broker.limitFeatureLevel(level));
+  private void start(Integer... brokers) {
     cluster.brokers().forEach(SimBroker::start);
     SimClusterTest.rests(cluster);
     CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder();

@@ -6,14 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.simulation.kernel.SimRandom;
-import dev.almadia.v1.CreateMirrorRequest;
-import dev.almadia.v1.CreateTopicRequest;
-import dev.almadia.v1.DescribeMirrorRequest;
-import dev.almadia.v1.MirrorServiceGrpc;
-import dev.almadia.v1.SchemaCheck;
-import dev.almadia.v1.Topic;
-import dev.almadia.v1.TopicServiceGrpc;
-import dev.almadia.v1.UpdateTopicRequest;
+import dev.almadia.v1.QueueServiceGrpc;
+import dev.almadia.v1.RedriveDeadLettersRequest;
 import java.util.List;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,41 +30,32 @@ class UnfinishedUpgradeTest {
 
   @BeforeEach
   void upgradeBrokerOne() {
-    cluster.brokers().forEach(broker -> broker.limitFeatureLevel(Feature.SCHEMAS.level() - 1));
+    cluster
+        .brokers()
+        .forEach(broker -> broker.limitFeatureLevel(Feature.REDRIVE_OPTIONS.level() - 1));
     cluster.brokers().forEach(SimBroker::start);
     SimClusterTest.rests(cluster);
     cluster.broker(1).kill(false);
-    cluster.broker(1).limitFeatureLevel(Feature.SCHEMAS.level());
+    cluster.broker(1).limitFeatureLevel(Feature.REDRIVE_OPTIONS.level());
     cluster.broker(1).start();
     SimClusterTest.rests(cluster);
-    SimClusterTest.createTopic(cluster, "orders", 1);
     OLDER.forEach(id -> cluster.broker(id).kill(false));
     cluster.runFor(5_000);
   }
 
   @Test
-  void refusesACheckedTopic() {
-    Topic.Builder topic = Topic.newBuilder().setPartitions(1);
-    topic.getConfigBuilder().setSchemaValue(SchemaCheck.SCHEMA_CHECK_PLAIN);
-    var create = CreateTopicRequest.newBuilder().setTopic(topic.setTopic("new"));
-    var update = UpdateTopicRequest.newBuilder().setTopic(topic.setTopic("orders"));
-    update.getUpdateMaskBuilder().addPaths("config.schema_value");
-    var topics = TopicServiceGrpc.newFutureStub(cluster.channel(cluster.newClient(), 1));
+  void refusesTheOptionsOfARedriveThatAnOlderBrokerWouldIgnore() {
+    var queues = QueueServiceGrpc.newFutureStub(cluster.channel(cluster.newClient(), 1));
+    var all = RedriveDeadLettersRequest.newBuilder().setGroup("jobs").setAll(true).build();
 
-    assertRefused(topics.createTopic(create.build()), "'schemas'");
-    assertRefused(topics.updateTopic(update.build()), "'schemas'");
+    assertRefused(queues.redriveDeadLetters(all.toBuilder().setValidateOnly(true).build()));
+    assertRefused(queues.redriveDeadLetters(all.toBuilder().setRepublish(true).build()));
+    assertRefused(queues.redriveDeadLetters(all.toBuilder().setConsumerGroup("audit").build()));
   }
 
-  @Test
-  void refusesTheCallsOfMirrors() {
-    var mirrors = MirrorServiceGrpc.newFutureStub(cluster.channel(cluster.newClient(), 1));
-
-    assertRefused(mirrors.createMirror(CreateMirrorRequest.getDefaultInstance()), "'mirrors'");
-    assertRefused(mirrors.describeMirror(DescribeMirrorRequest.getDefaultInstance()), "'mirrors'");
-  }
-
-  private void assertRefused(Future<?> answer, String feature) {
+  private void assertRefused(Future<?> answer) {
     assertThat(cluster.runUntil(60_000, answer::isDone)).isTrue();
-    assertThatThrownBy(answer::get).hasMessageContainingAll(feature, "must first be upgraded");
+    assertThatThrownBy(answer::get)
+        .hasMessageContainingAll("'redrive-options'", "must first be upgraded");
   }
 }

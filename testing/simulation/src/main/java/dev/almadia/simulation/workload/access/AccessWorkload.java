@@ -2,8 +2,6 @@
 package dev.almadia.simulation.workload.access;
 
 import dev.almadia.broker.metadata.core.access.Acls;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.simulation.cluster.SimCertificates;
 import dev.almadia.simulation.cluster.SimCluster;
 import dev.almadia.simulation.kernel.SimRandom;
@@ -194,8 +192,7 @@ public final class AccessWorkload implements Workload {
           DeleteApiKeyRequest.newBuilder().setName(tenant.name()).build(),
           answer -> answered.accept(answer.getUnconfirmedBrokerIdsList()),
           () -> revoke(tenant));
-    } else if (tenant.name().endsWith(DENIED_SUFFIX)
-        && Features.isUsed(Feature.FULL_ACLS, cluster.image())) {
+    } else if (tenant.name().endsWith(DENIED_SUFFIX)) {
       Acl.Builder deny =
           Acl.newBuilder()
               .setPrincipal(Acls.USER + tenant.name())

@@ -41,8 +41,7 @@ public record CombinedOptions(List<Set<Trait>> topics, QueueOptions queues, bool
       FREE.stream().filter(trait -> random.chance(0.55)).forEach(traits::add);
       topics.add(traits);
     }
-    // Mirrors need the newest feature level.
-    if (!ofCluster.contains(Trait.UPGRADE) && random.chance(0.45)) {
+    if (random.chance(0.45)) {
       topics.get(0).add(Trait.MIRROR);
     }
     if (topics.size() == 3) {

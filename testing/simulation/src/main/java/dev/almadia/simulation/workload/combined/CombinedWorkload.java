@@ -138,16 +138,8 @@ final class CombinedWorkload implements Workload, SegmentChecks.Restores {
     return admin.await("upgraded brokers serve", () -> {}, () -> serving.missing() == null);
   }
 
-  private boolean isUpgraded() {
-    return !options.has(Trait.UPGRADE)
-        || cluster.deployed().stream()
-            .map(id -> cluster.broker(id).running())
-            .allMatch(running ->
-                running != null && running.image().featureLevel() == FeatureLevels.NEWEST);
-  }
-
   private void registerSchema() {
-    if (!hasSchema && isUpgraded()) {
+    if (!hasSchema) {
       var request = RegisterSchemaRequest.newBuilder().setSubject(SUBJECT);
       request.getSchemaBuilder().setType(SchemaType.SCHEMA_TYPE_AVRO).setText("\"bytes\"");
       admin.call(
@@ -168,9 +160,7 @@ final class CombinedWorkload implements Workload, SegmentChecks.Restores {
         topic.allows(Trait.TIERING) && topics.stream().noneMatch(one -> one.allows(Trait.TIERING));
     topics.add(topic);
     QueueWorkload queues =
-        topic.allows(Trait.QUEUES)
-            ? QueueWorkload.prepare(topic, options.queues(), this::isUpgraded)
-            : null;
+        topic.allows(Trait.QUEUES) ? QueueWorkload.prepare(topic, options.queues()) : null;
     if (topic.allows(Trait.RESTORE)) {
       every(2 * STEP_MILLIS, () -> restore(topic));
     } else if (!admin.await(

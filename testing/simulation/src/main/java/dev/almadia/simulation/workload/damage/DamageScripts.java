@@ -3,8 +3,6 @@ package dev.almadia.simulation.workload.damage;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.SetClusterConfig;
 import dev.almadia.raft.shard.GroupView;
@@ -60,17 +58,11 @@ final class DamageScripts {
       run("repaired disks", 3, this::recoverRepaired);
     } else if (random.chance(0.15)) {
       run("damaged survivor", 3, this::recoverDamaged);
-    } else if (!hasRepairs()) {
-      run("lasting damage", random.pick(List.of(2, 3, 3)), this::lastingDamage);
     } else if (random.chance(0.5)) {
       run("one copy of each", random.pick(List.of(2, 3, 3)), this::leaveOneCopy);
     } else {
       run("no copy", random.between(1, 3), this::leaveNoCopy);
     }
-  }
-
-  private boolean hasRepairs() {
-    return Features.isUsed(Feature.ENTRY_REPAIRS, cluster.image());
   }
 
   private void run(String name, int replicas, Consumer<KnownPartition> script) {
@@ -112,19 +104,6 @@ final class DamageScripts {
     return partition.brokers().stream()
         .map(id -> cluster.broker(id).diskReplica(partition.groupId()))
         .toList();
-  }
-
-  /** Without repairs by entry, and without a replica that may be rebuilt, the damage stays. */
-  private void lastingDamage(KnownPartition partition) {
-    emptyCaches(partition);
-    int preferred = partition.brokers().get(0);
-    if (partition.brokers().size() == 2) {
-      partition.damage(preferred, partition.pieces(preferred).get(0));
-    } else {
-      damageAllButOne(partition, partition.brokers());
-    }
-    checkLeaderRests(partition);
-    partition.write(1);
   }
 
   private void damageAllButOne(KnownPartition partition, List<Integer> brokers) {

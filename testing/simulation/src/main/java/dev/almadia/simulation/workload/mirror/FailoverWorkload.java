@@ -70,8 +70,8 @@ public final class FailoverWorkload implements Workload {
 
   /** See {@link Workload.Kind#start}. */
   public static @Nullable FailoverWorkload start(ClientWorld world, @Nullable SimCluster cluster) {
-    List<MirrorSource.Kind> kinds = new ArrayList<>(List.of(MirrorSource.Kind.values()));
-    kinds.addAll(Collections.nCopies(2, MirrorSource.Kind.ALMADIA));
+    List<MirrorSource.Kind> kinds = new ArrayList<>(List.of(MirrorSource.Kind.KAFKA));
+    kinds.addAll(Collections.nCopies(4, MirrorSource.Kind.ALMADIA));
     return new FailoverWorkload(new CopySite(world, Objects.requireNonNull(cluster), kinds))
         .begin();
   }
@@ -289,7 +289,7 @@ public final class FailoverWorkload implements Workload {
     ModelTopic old = source.topic(name);
     boolean keepsMore = !old.isCompacted() && random.chance(0.25);
     ModelTopic next = source.create(name, keepsMore ? SourceSettings.PLAIN : old.config);
-    boolean isForced = source.kind != MirrorSource.Kind.KAFKA && random.chance(0.5);
+    boolean isForced = source.kind == MirrorSource.Kind.ALMADIA && random.chance(0.5);
     for (CopyLedger copy : site.copiesOf(name)) {
       long start = keepsMore ? copy.copiedStart : copy.log.startOffset();
       long end = copy.log.records().endOffset();

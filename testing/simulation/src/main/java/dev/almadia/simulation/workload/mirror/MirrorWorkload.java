@@ -79,7 +79,10 @@ public final class MirrorWorkload implements Workload {
   public static @Nullable MirrorWorkload startAlone(
       ClientWorld world, @Nullable SimCluster cluster) {
     CopySite site =
-        new CopySite(world, Objects.requireNonNull(cluster), List.of(MirrorSource.Kind.values()));
+        new CopySite(
+            world,
+            Objects.requireNonNull(cluster),
+            List.of(MirrorSource.Kind.KAFKA, MirrorSource.Kind.ALMADIA, MirrorSource.Kind.ALMADIA));
     site.source.hasJobsAndSchemas = site.caller.random().chance(0.3);
     MirrorWorkload workload = new MirrorWorkload(site).begin();
     if (workload != null) {

@@ -141,7 +141,7 @@ final class SourceModel {
       topics.values().forEach(one -> commit(one, LEAVES, null));
     } else if (hasJobsAndSchemas && kind == MirrorSource.Kind.ALMADIA && random.chance(0.03)) {
       registry.register(name, clock.nowMs());
-    } else if (hasJobsAndSchemas && kind != MirrorSource.Kind.OLD_ALMADIA && random.chance(0.05)) {
+    } else if (hasJobsAndSchemas && random.chance(0.05)) {
       commit(topic, JOBS, random.chance(0.2) ? null : topic.logs.get(0).range().stableEnd());
     } else {
       changeLog(topic);

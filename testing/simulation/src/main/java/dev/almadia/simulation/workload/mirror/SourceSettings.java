@@ -51,7 +51,7 @@ final class SourceSettings {
     if (random.chance(0.15)) {
       config.setRetentionBytes(LIMIT_BYTES);
     }
-    if (kind != MirrorSource.Kind.KAFKA && random.chance(0.6)) {
+    if (kind == MirrorSource.Kind.ALMADIA && random.chance(0.6)) {
       config.setRetentionRecords(random.pick(List.of(20, 300)));
     }
     if (kind == MirrorSource.Kind.ALMADIA && random.chance(0.4)) {

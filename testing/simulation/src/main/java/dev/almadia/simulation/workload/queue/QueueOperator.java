@@ -158,7 +158,7 @@ final class QueueOperator {
       caller.process().afterMillis(STEP_MILLIS, () -> setPaused(group, false));
     } else if (world.options.trims() && random.chance(0.25)) {
       trim(partition, offset);
-    } else if (!group.isReset() && random.chance(0.4) && world.hasJobControl()) {
+    } else if (!group.isReset() && random.chance(0.4)) {
       call(
           QueueServiceGrpc.getListJobsMethod(),
           ListJobsRequest.newBuilder()

@@ -203,9 +203,6 @@ final class QueueWorker {
 
   private Wish ending(Lease lease) {
     Action action = random.chance(0.5) ? Action.ACCEPT : random.pick(ENDINGS);
-    if (action == Action.POSTPONE && !world.hasJobControl()) {
-      return new Wish(lease, Action.RETURN, -1);
-    }
     if (action == Action.POSTPONE) {
       return new Wish(lease, action, world.options.delays() ? random.below(DELAY_MILLIS_MAX) : 0);
     }

@@ -73,13 +73,9 @@ public final class QueueWorkload implements Workload {
 
   /**
    * Prepares queues on a shared topic, which need not exist yet. Returns null after a violation.
-   *
-   * @param isUpgraded whether all brokers use the newest feature level
    */
-  public static @Nullable QueueWorkload prepare(
-      WorkloadTopic topic, QueueOptions options, BooleanSupplier isUpgraded) {
-    var world =
-        new QueueWorld(topic.world(), topic.cluster(), options, new SharedJobs(topic, isUpgraded));
+  public static @Nullable QueueWorkload prepare(WorkloadTopic topic, QueueOptions options) {
+    var world = new QueueWorld(topic.world(), topic.cluster(), options, new SharedJobs(topic));
     var workload = new QueueWorkload(world);
     if (workload.createTopic(world.results, 1) == null) {
       workload.environment.broken("G11", "a new cluster creates topics", world.results);

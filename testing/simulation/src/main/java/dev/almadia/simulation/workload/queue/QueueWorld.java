@@ -97,11 +97,6 @@ final class QueueWorld {
     return shared == null ? clients.environment().prefix() : shared.topic.prefix();
   }
 
-  /** Whether jobs can be postponed and changed. */
-  boolean hasJobControl() {
-    return shared == null || shared.isUpgraded.getAsBoolean();
-  }
-
   <Q, R> void call(
       Caller caller,
       MethodDescriptor<Q, R> method,

@@ -19,7 +19,6 @@ import dev.almadia.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
@@ -32,13 +31,11 @@ final class SharedJobs {
   private static final long JOB_MILLIS = 300;
 
   final WorkloadTopic topic;
-  final BooleanSupplier isUpgraded;
   final Recorder recorder;
   private final List<LeasedRecord> deliveries = new ArrayList<>();
 
-  SharedJobs(WorkloadTopic topic, BooleanSupplier isUpgraded) {
+  SharedJobs(WorkloadTopic topic) {
     this.topic = topic;
-    this.isUpgraded = isUpgraded;
     this.recorder = new Recorder(topic.world()::nowNanos);
   }
 

@@ -3,7 +3,6 @@ package dev.almadia.simulation.workload.tiering;
 
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.simulation.cluster.Convergence;
@@ -148,8 +147,6 @@ final class SecondHistory {
     hasBegun = true;
     cluster.world().trace().note(0, "all disks are put back", "");
     caller.world().counts().add("all disks", "put back");
-    // A discard needs upgraded brokers. The upgrade stays unfinished.
-    cluster.brokers().forEach(broker -> broker.limitFeatureLevel(FeatureLevels.NEWEST));
     cluster.putBack(disks);
     // A restore then lags behind the manifests of the first history.
     bucket.holdCopies(true);
