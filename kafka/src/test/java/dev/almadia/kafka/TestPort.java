@@ -51,6 +51,9 @@ public final class TestPort implements PortHost {
 
   public final AtomicInteger charges = new AtomicInteger();
 
+  /** What the broker says when the port asks whether it serves. */
+  public volatile Decision<Decision.Ok> serving = Decision.ok();
+
   /** Set to refuse every resource. */
   public volatile boolean isRevoked;
 
@@ -95,7 +98,7 @@ public final class TestPort implements PortHost {
 
   @Override
   public Decision<Decision.Ok> checkServing() {
-    return Decision.ok();
+    return serving;
   }
 
   @Override

@@ -12,6 +12,7 @@ import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.TestPort;
@@ -521,6 +522,22 @@ class KafkaPortTest {
     client.call(new SaslHandshakeRequestData().setMechanism("PLAIN"));
     client.send(new HeartbeatRequestData(), 0);
     assertThat(client.isClosedByBroker()).isTrue();
+  }
+
+  @Test
+  void answersNothingWhileTheBrokerDoesNotServe() throws IOException {
+    start();
+    host.serving =
+        Decision.refuse(BrokerError.of(ErrorReason.ERROR_REASON_BROKER_STARTING, "It starts"));
+
+    for (var request : List.of(new ApiVersionsRequestData(), new HeartbeatRequestData())) {
+      RawClient client = connect();
+      client.send(request, 0);
+      assertThat(client.isClosedByBroker()).isTrue();
+    }
+
+    assertThat(host.refusals).containsExactly(Reason.NOT_SERVING, Reason.NOT_SERVING);
+    assertThat(heartbeats).hasValue(0);
   }
 
   @Test
