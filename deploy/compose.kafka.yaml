@@ -5,8 +5,6 @@
 #   docker compose -f deploy/compose.yaml -f deploy/compose.kafka.yaml up --build
 #   kcat -b localhost:9092 -L    # on this machine
 #   kcat -b broker-1:29092 -L    # in a container of the Compose network
-#
-# With volumes of version 0.5.0 or older, the second needs `almadia cluster upgrade finish`.
 
 services:
   broker-1:

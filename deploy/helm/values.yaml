@@ -30,7 +30,7 @@ console:
   hosts: []
 
 # Two listeners for clients that speak Kafka's protocol. "inside", at port 9093, advertises each broker's name in Kubernetes.
-# "main", at port 9092, does the same, unless one of the two addresses below is set. Images up to 0.5.0 have only "main".
+# "main", at port 9092, does the same, unless one of the two addresses below is set.
 kafka:
   enabled: false
   # HOST:PORT of externalService or of a port-forward. Clients of "main" then use this address alone, and brokers forward.

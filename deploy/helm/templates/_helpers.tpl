@@ -64,20 +64,6 @@ $(POD_NAME).{{ include "almadia.brokerDomain" . }}
 {{ empty .Values.kafka.proxyAddress | ternary "leaders" "proxy" }}
 {{- end -}}
 
-{{/*
-The variable with both Kafka listeners. Images up to 0.5.0 would refuse these lists as arguments, so the arguments have only `main`.
-It comes first here, because brokers without `inside` match it with their only listener.
-Include this after all other variables. The addresses may name one, and Kubernetes expands only those that stand before it.
-*/}}
-{{- define "almadia.kafkaListeners" -}}
-# From 0.6.0 on, these options replace the arguments of the same names.
-- name: ALMADIA_NEWER_OPTIONS
-  value: >-
-    --set=kafka-listen=main={{ .Values.listenAddress }}:9092,inside={{ .Values.listenAddress }}:9093
-    --set=kafka-advertise=main={{ include "almadia.kafkaAddress" . }},inside={{ include "almadia.podHost" . }}:9093
-    --set=kafka-route=main={{ include "almadia.kafkaRoute" . }},inside=leaders
-{{- end -}}
-
 {{/* The settings that follow from the chart's objects. Kubernetes expands $(VARIABLE). */}}
 {{- define "almadia.ownSettings" -}}
 {{- $service := printf "%s.%s" (include "almadia.name" .) .Release.Namespace -}}
@@ -93,9 +79,9 @@ initial-brokers: {{ include "almadia.initialBrokers" . }}
 http-api: {{ .Values.console.access | quote }}
 http-hosts: {{ concat $hosts .Values.console.hosts | join "," | quote }}
 {{- if (.Values.kafka).enabled }}
-kafka-listen: "{{ .Values.listenAddress }}:9092"
-kafka-advertise: {{ include "almadia.kafkaAddress" . | quote }}
-kafka-route: {{ include "almadia.kafkaRoute" . }}
+kafka-listen: "main={{ .Values.listenAddress }}:9092,inside={{ .Values.listenAddress }}:9093"
+kafka-advertise: {{ printf "main=%s,inside=%s:9093" (include "almadia.kafkaAddress" .) (include "almadia.podHost" .) | quote }}
+kafka-route: main={{ include "almadia.kafkaRoute" . }},inside=leaders
 {{- end }}
 {{- with (.Values.kafka).plaintextListeners }}
 {{- if not (and $.Values.kafka.enabled ($.Values.tls).enabled) }}

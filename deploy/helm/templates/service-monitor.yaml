@@ -30,8 +30,6 @@ spec:
         cert: {secret: {name: {{ $secret }}, key: tls.crt}}
         keySecret: {name: {{ $secret }}, key: tls.key}
       {{- end }}
-      params:
-        legacy: ["false"]
       interval: {{ .Values.serviceMonitor.interval }}
       relabelings:
         # A pod keeps its name when it is replaced, but not its address.

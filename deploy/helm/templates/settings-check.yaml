@@ -17,7 +17,7 @@
 {{- $_ := set . "optional" true }}
 {{- end }}
 {{- end -}}
-# Two commands, and time to pull the image.
+# One command, and time to pull the image.
 activeDeadlineSeconds: 270
 template:
   {{- include "almadia.checkPod" . | nindent 2 }}
@@ -32,9 +32,6 @@ template:
           - {name: POD_INDEX, value: "1"}
           {{- with $env }}
           {{- toYaml . | nindent 10 }}
-          {{- end }}
-          {{- if (.Values.kafka).enabled }}
-          {{- include "almadia.kafkaListeners" . | nindent 10 }}
           {{- end }}
         args: {{- include "almadia.settings" . | trim | nindent 10 }}
         volumeMounts: {{- include "almadia.brokerMounts" . | nindent 10 }}

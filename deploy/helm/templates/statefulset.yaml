@@ -107,14 +107,14 @@ spec:
             # Kubernetes copies this label from the node since version 1.35. Without it, the broker has no zone.
             - name: ALMADIA_ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
-            # The launcher makes this the setting join. Images up to 0.3.0 would refuse that beside initial-brokers.
-            - name: ALMADIA_LATER_BROKERS
+            # The list comes from a ConfigMap, so that a change of replicas restarts no pod.
+            - name: ALMADIA_JOIN
               valueFrom: {configMapKeyRef: {name: {{ include "almadia.name" . }}-later, key: brokers}}
-            # Serializers must register, although the console is read-only. Images up to 0.3.0 would refuse this as an argument.
+            # Serializers must register, although the console is read-only. settings.schema-registry overrides this.
             - name: ALMADIA_SCHEMA_REGISTRY
               value: {{ eq .Values.console.access "off" | ternary "off" "on" | quote }}
             # No pod starts without its claim. This file on the claim also protects data that extraVolumeMounts puts elsewhere.
-            # Images up to 0.6.0 would refuse it as an argument.
+            # It is a variable, because the previous release's image ignores it and would refuse an argument.
             - name: ALMADIA_VOLUME_MARKER
               value: /var/lib/almadia/has-data
             # For commands that run with `kubectl exec`.
@@ -126,9 +126,6 @@ spec:
             {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
-            {{- end }}
-            {{- if (.Values.kafka).enabled }}
-            {{- include "almadia.kafkaListeners" . | nindent 12 }}
             {{- end }}
           ports:
             - {name: grpc, containerPort: 9400}

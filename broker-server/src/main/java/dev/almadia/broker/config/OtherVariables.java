@@ -14,9 +14,6 @@ final class OtherVariables {
           "ALMADIA_HEAP_OPTS",
           "ALMADIA_JVM_OPTS",
           "ALMADIA_LOG_LEVEL",
-          // The Helm chart, for the launcher.
-          "ALMADIA_LATER_BROKERS",
-          "ALMADIA_NEWER_OPTIONS",
           // The command line and the clients.
           "ALMADIA_CLIENT_CA",
           "ALMADIA_CLIENT_CERTS",
