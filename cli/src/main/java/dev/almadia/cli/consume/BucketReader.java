@@ -11,6 +11,7 @@ import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.schema.core.ParsedSchemas;
 import dev.almadia.broker.schema.core.RecordDecoder;
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.topics.RestoredTopics;
@@ -29,6 +30,7 @@ import dev.almadia.v1.StoreHistory;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -56,7 +58,11 @@ final class BucketReader {
 
   /** Reads the partitions one after the other; all if none is named. Returns what they lack. */
   RestoredTopic run(
-      String source, OffsetRange range, List<Integer> partitions, Filter filter, RecordSink sink) {
+      String source,
+      OffsetRange range,
+      List<Integer> partitions,
+      Filter filter,
+      Function<TopicLookup, RecordSink> openSink) {
     int number = history == null ? 1 : history;
     RestoredTopics.checkHistory(number);
     StoreAddress address = options.address();
@@ -66,9 +72,15 @@ final class BucketReader {
       SavedCluster cluster = SavedCluster.read(store, "source", clusterId, number, null);
       Source found = new Source(store, cluster, cluster.topic(store, source.substring(slash + 1)));
       List<Integer> numbers = found.numbersOf(partitions);
-      sink.offerDecoder(message -> found.decoder(sink, message));
-      sink.offerPartitions(_ -> found.topic().getTopic().getPartitions());
-      return found.read(numbers, range, filter, sink);
+      RecordSink sink = openSink.apply(found);
+      RestoredTopic read;
+      try {
+        read = found.read(numbers, range, filter, sink);
+      } finally {
+        boolean _ = sink.flush();
+      }
+      sink.end();
+      return read;
     } catch (BrokerException e) {
       throw new CliException(
           e.error().reason() == ErrorReason.ERROR_REASON_DATA_CORRUPTION
@@ -81,24 +93,29 @@ final class BucketReader {
               ? ExitCode.UNAVAILABLE
               : ExitCode.FAILED,
           "cannot read " + address + ": " + StoreOptions.inOptions(e));
-    } finally {
-      boolean _ = sink.flush();
     }
   }
 
-  private record Source(ObjectStore store, SavedCluster cluster, CatalogTopic topic) {
+  private record Source(ObjectStore store, SavedCluster cluster, CatalogTopic topic)
+      implements TopicLookup {
     private String name() {
       return topic.getTopic().getTopic();
     }
 
+    @Override
+    public int partitionsOf(String name) {
+      return topic.getTopic().getPartitions();
+    }
+
     /** Decodes with the registry that the cluster has saved. */
-    Decoder decoder(RecordSink sink, String message) {
+    @Override
+    public Decoder decoder(String message, Console console) {
       if (!cluster.newestCatalog().hasRegistry()) {
-        sink.say("almadia: object storage has no schema registry of this cluster");
+        console.say("almadia: object storage has no schema registry of this cluster");
       }
       RecordDecoder decoder =
           new RecordDecoder(
-              RegistryObjects.read(store, cluster, problem -> sink.say("almadia: " + problem)),
+              RegistryObjects.read(store, cluster, problem -> console.say("almadia: " + problem)),
               new ParsedSchemas(ParsedSchemas.CACHE_BYTES),
               DecodeRequest.newBuilder().setTopic(name()).setMessageName(message).build(),
               topic.getTopic().getConfig());

@@ -3,6 +3,7 @@ package dev.almadia.cli.consume;
 
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.text.Units;
@@ -20,8 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -114,14 +113,13 @@ public final class ConsumeCommand extends ClientCommand {
   private boolean meta;
 
   private long written;
-  private RecordOutput.Form form = (topic, read, decoded) -> new byte[0];
 
   /** With --meta: how far each partition was last said to be. */
   private final Map<Integer, Long> shownOffsets = new HashMap<>();
 
   @Override
   public Integer call() {
-    form = printer.form(global);
+    printer.check();
     if (count < 1) {
       throw CliException.usage("-n must be at least 1");
     }
@@ -152,10 +150,8 @@ public final class ConsumeCommand extends ClientCommand {
       throw CliException.usage(
           "--from-store counts the last records in each partition; leave out -n, or name one with -p");
     }
-    Lines lines = new Lines();
     RestoredTopic read =
-        store.run(topics.get(0), wanted, partitions, choices.toOptions().filter(), lines);
-    lines.end();
+        store.run(topics.get(0), wanted, partitions, choices.toOptions().filter(), Lines::new);
     RestoredTopics.sayHistories(read.getHistory(), read.getHistoriesList(), console);
     return RestoredTopics.exitCode(List.of(read), console);
   }
@@ -171,48 +167,48 @@ public final class ConsumeCommand extends ClientCommand {
     }
     ReadOptions options = choices.toOptions();
     try (AlmadiaClient client = global.connect()) {
-      Lines lines = linesOf(client);
+      Lines lines = new Lines(new BrokerLookup(client));
       reading.run(client, global.timeoutOrDefault(), topics, options, untilEnd, lines);
       lines.end();
       return ExitCode.OK;
     }
   }
 
-  private Lines linesOf(AlmadiaClient client) {
-    Lines lines = new Lines();
-    lines.offerDecoder(message -> new BrokerDecoder(client.schemas(), message, console));
-    lines.offerPartitions(topic -> partitionsOf(client, topic));
-    return lines;
-  }
+  private final class BrokerLookup implements TopicLookup {
+    private final AlmadiaClient client;
 
-  /** Records can be read while the metadata has no leader, so a failure does not end the read. */
-  private int partitionsOf(AlmadiaClient client, String topic) {
-    try {
-      return client.admin().getTopic(topic).getPartitions();
-    } catch (AlmadiaException e) {
-      console.say(
-          ("almadia: warning: topic '" + topic + "' cannot be described (" + e.reason() + ")")
-              + "; to load this output, add --keep-partitions");
-      return 0;
+    BrokerLookup(AlmadiaClient client) {
+      this.client = client;
+    }
+
+    @Override
+    public Decoder decoder(String message, Console console) {
+      return new BrokerDecoder(client.schemas(), message, console);
+    }
+
+    /** Records can be read while the metadata has no leader, so a failure does not end the read. */
+    @Override
+    public int partitionsOf(String topic) {
+      try {
+        return client.admin().getTopic(topic).getPartitions();
+      } catch (AlmadiaException e) {
+        console.say(
+            ("almadia: warning: topic '" + topic + "' cannot be described (" + e.reason() + ")")
+                + "; to load this output, add --keep-partitions");
+        return 0;
+      }
     }
   }
 
   private final class Lines implements RecordSink {
-    private final RecordOutput output = new RecordOutput(console, form);
+    private final RecordOutput output;
 
-    @Override
-    public void offerDecoder(Function<String, Decoder> forMessage) {
-      if (printer.decodes()) {
-        output.decodeWith(forMessage.apply(printer.message()));
-      }
+    Lines(TopicLookup lookup) {
+      output = printer.open(console, global, lookup);
     }
 
     @Override
-    public void offerPartitions(ToIntFunction<String> ofTopic) {
-      printer.countPartitionsWith(ofTopic);
-    }
-
-    void end() {
+    public void end() {
       output.sayFailures();
       if (meta) {
         console.say(Units.records(written));
@@ -274,7 +270,7 @@ public final class ConsumeCommand extends ClientCommand {
       RangeReader.Request order =
           new RangeReader.Request(
               topics.get(0), wanted, partitions, choices.toOptions(), latenessMax);
-      Lines lines = linesOf(client);
+      Lines lines = new Lines(new BrokerLookup(client));
       RangeReader ranges = new RangeReader(client, order, lines, this::showProgress);
       if (isOfWholeTopic(wanted)) {
         ranges.runNewest(choices.skipsLost());

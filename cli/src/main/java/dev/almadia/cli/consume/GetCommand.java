@@ -4,6 +4,7 @@ package dev.almadia.cli.consume;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.schemas.Numbers;
@@ -80,7 +81,7 @@ public final class GetCommand extends ClientCommand {
 
   @Override
   public Integer call() {
-    RecordOutput.Form form = printer.form(global);
+    printer.check();
     if (encodesKey ? isBase64 : keyVersion != 0) {
       throw CliException.usage(
           encodesKey
@@ -111,14 +112,23 @@ public final class GetCommand extends ClientCommand {
               .reader()
               .latest(request.build(), this::warnOfLoss)
               .orElseThrow(() -> notFound(client, encoded));
-      RecordOutput output = new RecordOutput(console, form);
-      if (printer.decodes()) {
-        output.decodeWith(
-            (name, records) -> client.schemas().decode(name, records, printer.message()));
-      }
+      RecordOutput output = printer.open(console, global, new DecodingOnly(client));
       output.write(topic, found);
       boolean _ = output.flush();
       return ExitCode.OK;
+    }
+  }
+
+  /** One record is no backup, so its output does without the number of partitions. */
+  private record DecodingOnly(AlmadiaClient client) implements TopicLookup {
+    @Override
+    public Decoder decoder(String message, Console console) {
+      return (topic, records) -> client.schemas().decode(topic, records, message);
+    }
+
+    @Override
+    public int partitionsOf(String topic) {
+      return 0;
     }
   }
 

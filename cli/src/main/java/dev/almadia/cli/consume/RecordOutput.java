@@ -21,7 +21,7 @@ final class RecordOutput {
 
   private final Console console;
   private final Form form;
-  private @Nullable Decoder decoder;
+  private final @Nullable Decoder decoder;
   private final List<ReadRecord> waiting = new ArrayList<>();
   private String waitingTopic = "";
   private long waitingBytes;
@@ -32,13 +32,11 @@ final class RecordOutput {
     byte[] format(String topic, ReadRecord read, DecodedRecord decoded);
   }
 
-  RecordOutput(Console console, Form form) {
+  /** Without a decoder, it prints each record at once, as it is stored. */
+  RecordOutput(Console console, Form form, @Nullable Decoder decoder) {
     this.console = console;
     this.form = form;
-  }
-
-  void decodeWith(Decoder wanted) {
-    decoder = wanted;
+    this.decoder = decoder;
   }
 
   void write(String topic, ReadRecord read) {

@@ -5,6 +5,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Json;
@@ -22,7 +23,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -49,41 +49,37 @@ final class RecordPrinter {
           "With --decode: how to read an ambiguous record, such as its Protobuf message; its error names the choices")
   private String message = "";
 
-  private @Nullable ToIntFunction<String> partitionsOf;
   private final Map<String, Integer> partitionCounts = new HashMap<>();
 
-  /** The function gives a topic's number of partitions; 0 if that is unknown. */
-  void countPartitionsWith(ToIntFunction<String> ofTopic) {
-    partitionsOf = ofTopic;
-  }
-
-  boolean decodes() {
-    return decodes;
-  }
-
-  String message() {
-    return message;
-  }
-
-  /** Checks the format, and returns it. */
-  RecordOutput.Form form(GlobalOptions global) {
+  /** Refuses wrong options, before the command connects. */
+  void check() {
     if (!decodes && !message.isEmpty()) {
       throw CliException.usage("--message needs --decode");
     }
     if (format != null) {
+      var _ = RecordFormat.parse(format);
+    }
+  }
+
+  RecordOutput open(Console console, GlobalOptions global, TopicLookup lookup) {
+    return new RecordOutput(
+        console, form(global, lookup), decodes ? lookup.decoder(message, console) : null);
+  }
+
+  private RecordOutput.Form form(GlobalOptions global, TopicLookup lookup) {
+    if (format != null) {
       return RecordFormat.parse(format)::format;
     }
     GlobalOptions.Format form = global.output == null ? GlobalOptions.Format.jsonl : global.output;
-    return (topic, read, decoded) -> render(form, topic, read, decoded);
+    return (topic, read, decoded) -> render(form, lookup, topic, read, decoded);
   }
 
   /**
    * Adds the topic's number of partitions to a record that produce would place elsewhere. With it,
    * produce keeps the partition if the numbers agree.
    */
-  private void notePlacement(JsonObject json, String topic, ReadRecord read) {
-    ToIntFunction<String> counter = partitionsOf;
-    if (counter == null || !read.record().hasKey()) {
+  private void notePlacement(JsonObject json, TopicLookup lookup, String topic, ReadRecord read) {
+    if (!read.record().hasKey()) {
       return;
     }
     // A record of a higher partition shows that the topic has grown.
@@ -93,20 +89,24 @@ final class RecordPrinter {
             (_, known) ->
                 known != null && (known == 0 || known > read.partition())
                     ? known
-                    : counter.applyAsInt(topic));
+                    : lookup.partitionsOf(topic));
     if (count > 0 && KeyHash.partition(read.record().getKey(), count) != read.partition()) {
       json.addProperty("partitions", count);
     }
   }
 
   private byte[] render(
-      GlobalOptions.Format form, String topic, ReadRecord read, DecodedRecord decoded) {
+      GlobalOptions.Format form,
+      TopicLookup lookup,
+      String topic,
+      ReadRecord read,
+      DecodedRecord decoded) {
     var source =
         new RecordJson.Source(
             topic, read.partition(), read.offset(), read.appendTimeMs(), read.transactionId());
     JsonObject plain = RecordJson.of(source, read.record());
     if (form != GlobalOptions.Format.table) {
-      notePlacement(plain, topic, read);
+      notePlacement(plain, lookup, topic, read);
     }
     boolean isPlain = !decoded.hasKey() && !decoded.hasValue();
     Supplier<String> line =

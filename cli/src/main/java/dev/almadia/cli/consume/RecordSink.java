@@ -2,8 +2,6 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.client.ReadRecord;
-import java.util.function.Function;
-import java.util.function.ToIntFunction;
 
 /** Receives the records that {@code consume} reads. One thread. */
 interface RecordSink {
@@ -17,11 +15,8 @@ interface RecordSink {
     return wanted() > 0;
   }
 
-  /** Comes before the first record. The sink takes the decoder only if the user wants JSON. */
-  void offerDecoder(Function<String, Decoder> forMessage);
-
-  /** Comes before the first record. The sink asks only if its output needs the number. */
-  void offerPartitions(ToIntFunction<String> ofTopic);
+  /** Prints the summary, after the last record was flushed. */
+  void end();
 
   /** Writes out what is buffered; false if nobody reads it any more. */
   boolean flush();

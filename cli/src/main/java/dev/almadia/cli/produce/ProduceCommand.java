@@ -194,7 +194,7 @@ public final class ProduceCommand extends ClientCommand {
         }
         leftOut = before == null ? 0 : before.leftOut();
         finish(producer, tally, progress, delivery);
-        interrupt.giveWay();
+        interrupt.blockIfExiting();
       }
       records.remarks().forEach(console::say);
       input.remarks().forEach(console::say);

@@ -14,14 +14,14 @@ import java.util.concurrent.CountDownLatch;
  * many records are stored, so that the user knows what to resend.
  */
 final class ProduceInterrupt implements AutoCloseable {
-  /** A person waits for the prompt; what has no answer by then is told. */
+  /** A person waits for the prompt, so the summary comes even if answers are missing. */
   private static final Duration ANSWERS_MAX = Duration.ofSeconds(3);
 
   private final Console console;
   private final Producer producer;
   private final DeliveryTally tally;
   private final ExitHook hook;
-  private volatile boolean isUnderWay;
+  private volatile boolean isExiting;
 
   ProduceInterrupt(Console console, Producer producer, DeliveryTally tally) {
     this.console = console;
@@ -31,7 +31,7 @@ final class ProduceInterrupt implements AutoCloseable {
   }
 
   private void end() {
-    isUnderWay = true;
+    isExiting = true;
     tally.stop();
     boolean isAnswered = producer.flush(ANSWERS_MAX);
     try {
@@ -48,9 +48,9 @@ final class ProduceInterrupt implements AutoCloseable {
                 : "; others were sent, and may be in the topic or not"));
   }
 
-  /** To be called when all was sent. If the process is ending, that has the last word. */
-  void giveWay() {
-    if (isUnderWay) {
+  /** After Ctrl-C, blocks until the shutdown hook has printed its summary and ended the JVM. */
+  void blockIfExiting() {
+    if (isExiting) {
       try {
         new CountDownLatch(1).await();
       } catch (InterruptedException e) {
