@@ -72,6 +72,8 @@
     <log4j.version>2.26.1</log4j.version>
     <smallrye-config.version>4.3.1</smallrye-config.version>
     <snakeyaml.version>2.7</snakeyaml.version>
+    <!-- The version that kafka-clients brings. -->
+    <snappy.version>1.1.10.7</snappy.version>
     <jspecify.version>1.0.1</jspecify.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
@@ -250,6 +252,11 @@
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial.snappy</groupId>
+        <artifactId>snappy-java</artifactId>
+        <version>${snappy.version}</version>
       </dependency>
       <dependency>
         <groupId>io.opentelemetry</groupId>

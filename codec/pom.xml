@@ -36,6 +36,18 @@
       <artifactId>gson</artifactId>
       <optional>true</optional>
     </dependency>
+    <!-- For TextReader, which the client does not use. -->
+    <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- For the package kafka, which the client does not use. -->
+    <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+      <optional>true</optional>
+    </dependency>
   </dependencies>
 
   <build>

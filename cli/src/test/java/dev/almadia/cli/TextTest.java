@@ -4,6 +4,8 @@ package dev.almadia.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.input.LineReader;
@@ -47,6 +49,28 @@ class TextTest {
         .isEqualTo(
             "a:\n  - b: 1\n    c: []\n  - 2\ns: \"no\"\nt: \"x: y\"\nn: null\ni: \"1\"\n"
                 .replace("\nn: null", "\n\"n\": null"));
+  }
+
+  @Test
+  void yamlQuotesStringsThatAnyVersionOfYamlTakesForAnotherType() {
+    for (String text : "010 on 1e3 0o17 0x1F y ~ 1:30 2026-01-02 .5 << = 1_000".split(" ")) {
+      JsonObject json = new JsonObject();
+      json.addProperty(text, text);
+      assertThat(Yaml.of(json)).isEqualTo("\"" + text + "\": \"" + text + "\"\n");
+    }
+  }
+
+  @Test
+  void yamlLoadsAsTheSameTree() {
+    String odd = " a\n\t#\"\\\u0085\u2028\u007f\0ü😀 " + "word ".repeat(50);
+    Map<String, Object> tree =
+        Map.of(odd, odd, "", List.of(List.of(1, List.of()), Map.of("a", Map.of()), 1.5, true));
+
+    Object loaded = new org.yaml.snakeyaml.Yaml().load(Yaml.of(new Gson().toJsonTree(tree)));
+
+    assertThat(loaded).isEqualTo(tree);
+    assertThat(Yaml.of(JsonParser.parseString("{'a':1.50,'b':1E400,'c':'7d'}")))
+        .isEqualTo("a: 1.50\nb: 1E400\nc: 7d\n");
   }
 
   @Test

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.config;
 
+import dev.almadia.codec.text.BadInputException;
+import dev.almadia.codec.text.TextReader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.Reader;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -18,7 +17,6 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /** Reads a YAML file of settings; each value is text, exactly as it was written. */
 final class ConfigFile {
@@ -37,7 +35,7 @@ final class ConfigFile {
       if (Files.size(file) > BYTES_MAX) {
         throw new ConfigException("configuration file " + file + " is larger than 1 MiB");
       }
-      String content = textOf(file);
+      String content = TextReader.all(Files.readAllBytes(file));
       text = new ConfigText(content);
       refuse(file, text.unseen());
       for (Object document : new Yaml(new TextConstructor()).loadAll(content)) {
@@ -48,7 +46,7 @@ final class ConfigFile {
         put(settings, "", document);
       }
       refuse(file, text.contradiction());
-    } catch (CharacterCodingException e) {
+    } catch (BadInputException e) {
       throw new ConfigException(
           "configuration file " + file + " is not in UTF-8: save it in that encoding");
     } catch (IOException e) {
@@ -68,19 +66,6 @@ final class ConfigFile {
     if (problem != null) {
       throw new ConfigException("configuration file " + file + " " + problem);
     }
-  }
-
-  /** Reads UTF-8 with or without a byte order mark, or UTF-16 as Windows saves it. */
-  private static String textOf(Path file) throws IOException {
-    StringBuilder text = new StringBuilder();
-    try (InputStream bytes = Files.newInputStream(file);
-        Reader reader = new UnicodeReader(bytes)) {
-      char[] part = new char[1 << 13];
-      for (int count = reader.read(part); count >= 0; count = reader.read(part)) {
-        text.append(part, 0, count);
-      }
-    }
-    return text.toString();
   }
 
   private static void put(Map<String, String> settings, String key, @Nullable Object value) {

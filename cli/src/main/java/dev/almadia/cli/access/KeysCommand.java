@@ -7,10 +7,12 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.input.LineReader;
 import dev.almadia.cli.oidc.PrivateFiles;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AccessAdmin;
+import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.ApiKey;
 import dev.almadia.v1.CreateApiKeyResponse;
 import dev.almadia.v1.DeleteApiKeyResponse;
@@ -245,6 +247,11 @@ public final class KeysCommand {
           done.getUnconfirmedBrokerIdsList());
     }
 
+    private String firstLine() throws IOException {
+      byte[] line = new LineReader(new TextReader(call.console().in()).asUtf8()).next();
+      return line == null ? "" : new String(line, StandardCharsets.UTF_8);
+    }
+
     // Standard input is a terminal, so the JDK's console is real wherever there is one.
     private String read() {
       String line;
@@ -254,11 +261,7 @@ public final class KeysCommand {
             terminal != null
                 ? new String(
                     Objects.requireNonNullElse(terminal.readPassword("Password: "), new char[0]))
-                : new String(call.console().in().readNBytes(BYTES_MAX + 1), StandardCharsets.UTF_8)
-                    .replaceFirst("^\\uFEFF", "")
-                    .lines()
-                    .findFirst()
-                    .orElse("");
+                : firstLine();
       } catch (IOException e) {
         throw CliException.usage("cannot read the password: " + Errors.why(e));
       }

@@ -10,7 +10,6 @@ import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.TopicDocument;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.TextReader;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -105,7 +104,7 @@ final class TopicFiles {
           name + ": it is larger than " + Units.bytes(FILE_BYTES_MAX) + "; split it");
     }
     try {
-      return TextReader.all(new ByteArrayInputStream(bytes));
+      return TextReader.all(bytes);
     } catch (IOException e) {
       String line =
           e instanceof BadInputException bad && bad.lineNumber() > 0 ? ":" + bad.lineNumber() : "";

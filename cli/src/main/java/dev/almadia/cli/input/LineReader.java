@@ -8,22 +8,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads lines as bytes, so that values which are not UTF-8 pass unchanged. One thread. */
+/** Splits UTF-8 into lines, as the bytes that records hold. One thread. */
 public final class LineReader {
   /** Above any record that a broker takes. */
   static final int LINE_BYTES_MAX = 16 << 20;
-
-  /** The control characters of text. Logs have escapes for their colors. */
-  private static final String TEXT_CONTROLS = "\t\n\f\r\033";
 
   private final InputStream in;
   private final byte[] buffer = new byte[64 << 10];
   private int position;
   private int limit;
-
-  /** How much of the buffer holds input, also after the end of the stream. */
-  private int filled;
-
   private long number;
   private boolean isOpen;
 
@@ -50,7 +43,6 @@ public final class LineReader {
       if (position == limit) {
         position = 0;
         limit = Math.max(0, in.read(buffer));
-        filled = Math.max(filled, limit);
         if (limit == 0) {
           isOpen |= isAny;
           return isAny ? withoutCarriageReturn(line) : null;
@@ -77,17 +69,6 @@ public final class LineReader {
           lineNumber,
           "it is longer than " + Units.bytes(LINE_BYTES_MAX) + ", more than any broker takes");
     }
-  }
-
-  /** Whether the bytes that were read last have control characters, other than a separator's. */
-  boolean looksBinary(String separator) {
-    String allowed = TEXT_CONTROLS + separator;
-    for (int i = 0; i < filled; i++) {
-      if (buffer[i] >= 0 && buffer[i] < ' ' && allowed.indexOf(buffer[i]) < 0) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private static byte[] withoutCarriageReturn(ByteArrayOutputStream line) {

@@ -3,7 +3,6 @@ package dev.almadia.cli.input;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.codec.text.BadInputException;
-import dev.almadia.codec.text.InputEncoding;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.v1.Record;
 import java.io.IOException;
@@ -15,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one record per line: the value, and the key if there is a separator. Lines are bytes, so
- * any value can be produced. Likely mistakes get a warning. One thread.
+ * Reads one record per line: the value, and the key if there is a separator. Likely mistakes get a
+ * warning. One thread.
  */
 public final class TextRecords implements RecordInput {
   private static final byte[] CARRIAGE_RETURN = {'\r'};
@@ -38,12 +37,12 @@ public final class TextRecords implements RecordInput {
     this(lines, separator, false, notes);
   }
 
-  /** If the values are JSON, empty lines are skipped, and the caller refuses what is not UTF-8. */
+  /** If the values are JSON, empty lines are skipped. */
   public TextRecords(
       LineReader lines, @Nullable String separator, boolean isJson, Consumer<String> notes) {
     this.isJson = isJson;
     this.lines = lines;
-    this.separator = separator == null ? null : InputEncoding.bytes(separator).toByteArray();
+    this.separator = separator == null ? null : separator.getBytes(StandardCharsets.UTF_8);
     this.withoutSeparator =
         separator == null
             ? ""
@@ -64,14 +63,6 @@ public final class TextRecords implements RecordInput {
       return null;
     }
     number++;
-    if (number == 1
-        && !isJson
-        && lines.looksBinary(
-            separator == null ? "" : new String(separator, StandardCharsets.UTF_8))) {
-      remarks.add(
-          number,
-          "the input looks binary, but is split into a record per line, without the line ends; --whole sends it as one record, byte for byte");
-    }
     ByteString bytes = ByteString.copyFrom(line);
     Record.Builder record = Record.newBuilder().setValue(bytes);
     int end = separator == null ? -1 : indexOf(line, separator);
@@ -82,12 +73,7 @@ public final class TextRecords implements RecordInput {
     } else if (isBlank(line)) {
       remarks.add(number, "it is empty, and is sent as an empty record");
     }
-    if (!isJson && !bytes.isValidUtf8()) {
-      remarks.add(
-          number,
-          "it is not UTF-8 and is stored byte by byte; text can be converted first, such as: iconv"
-              + " -f WINDOWS-1252 -t UTF-8");
-    } else if (number == 1 && lines.isOpen() && indexOf(line, CARRIAGE_RETURN) >= 0) {
+    if (number == 1 && lines.isOpen() && indexOf(line, CARRIAGE_RETURN) >= 0) {
       throw new BadInputException(
           number, "it has only line ends of old Macs (CR); convert them: tr '\\r' '\\n' <FILE");
     }

@@ -20,7 +20,6 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.ReplicaMove;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
@@ -86,7 +85,7 @@ final class PlanFile {
         return decode(file, in);
       }
     } catch (BadInputException e) {
-      throw wrong(file, "is not text, in line " + e.lineNumber() + ": " + e.problem());
+      throw wrong(file, "cannot be read in line " + e.lineNumber() + ": " + e.problem());
     } catch (NoSuchFileException | InvalidPathException e) {
       throw new CliException(ExitCode.FAILED, "there is no file '" + file + "'");
     } catch (IOException e) {
@@ -100,7 +99,7 @@ final class PlanFile {
     if (bytes.length > BYTES_MAX) {
       throw wrong(file, "is larger than 64 MiB");
     }
-    return TextReader.all(new ByteArrayInputStream(bytes));
+    return TextReader.all(bytes);
   }
 
   private static JsonElement parse(String file, String text) {

@@ -7,7 +7,6 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.input.InputSchema;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.SchemaClient;
-import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.v1.DocumentOrigin;
@@ -129,9 +128,6 @@ final class EncodedInput implements RecordInput, AutoCloseable {
     List<Integer> positions = new ArrayList<>();
     for (int at = 0; at < reads.size(); at++) {
       ByteString json = part.jsonOf(reads.get(at));
-      if (json != null && !json.isValidUtf8()) {
-        return endAt(at, reads, part, notText(reads.get(at).item(), part));
-      }
       if (json != null) {
         Documents.add(request, json, part.originOf(reads.get(at)), part.isVersionNamed());
         positions.add(at);
@@ -171,14 +167,6 @@ final class EncodedInput implements RecordInput, AutoCloseable {
       int at, List<InputThread.Read> reads, Part part, IOException why) {
     failure = why;
     return encoded(reads.subList(0, at), part);
-  }
-
-  private static IOException notText(Item item, Part part) {
-    return new BadInputException(
-        item.number(),
-        ("its " + part.field() + " is not UTF-8, so it is no JSON; convert text first, such as:")
-            + " iconv -f WINDOWS-1252 -t UTF-8 FILE",
-        item.isOpen());
   }
 
   private static IOException failureOf(Item item, Part part, AlmadiaException e) {

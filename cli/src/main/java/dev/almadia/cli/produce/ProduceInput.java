@@ -14,7 +14,6 @@ import dev.almadia.cli.text.Units;
 import dev.almadia.client.KeyHash;
 import dev.almadia.client.SchemaClient;
 import dev.almadia.codec.text.BadInputException;
-import dev.almadia.codec.text.InputEncoding;
 import dev.almadia.codec.text.JsonRecords;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
@@ -154,7 +153,11 @@ final class ProduceInput {
   /** What is wrong with the input and what to do, with the name of the file where it says FILE. */
   String advice(BadInputException why) {
     boolean isNoText =
-        why.lineNumber() == 0 && !whole && !fromJson && !table.isUsed() && encoded == null;
+        why.problem().equals(TextReader.NOT_TEXT)
+            && !whole
+            && !fromJson
+            && !table.isUsed()
+            && encoded == null;
     return (file == null ? why.problem() : why.problem().replace("FILE", name()))
         + (isNoText ? "; or send it as one record with --whole" : "");
   }
@@ -232,22 +235,22 @@ final class ProduceInput {
   }
 
   private RecordInput parse(InputStream bytes, Map<String, InputSchema> schemas, Console console) {
-    InputStream text = new InputEncoding(bytes);
+    TextReader text = new TextReader(bytes);
     InputSchema values = schemas.get("value");
     if (whole) {
-      return new WholeInput(values == null ? bytes : text);
+      return new WholeInput(values == null ? bytes : text.asUtf8());
     }
     if (fromJson) {
-      return new JsonRecords(new TextReader(text)).withDocuments(schemas.keySet());
+      return new JsonRecords(text).withDocuments(schemas.keySet());
     }
     if (table.isUsed()) {
-      return table.open(new TextReader(text), schemas, console::say);
+      return table.open(text, schemas, console::say);
     }
     if (values != null && keySeparator == null) {
-      return new JsonDocuments(text, values, console::say);
+      return new JsonDocuments(text.asUtf8(), values, console::say);
     }
     String separator = keySeparator == null ? null : unescaped(keySeparator);
-    return new TextRecords(new LineReader(text), separator, values != null, console::say);
+    return new TextRecords(new LineReader(text.asUtf8()), separator, values != null, console::say);
   }
 
   /** Closes what {@link #open} and {@link #records} opened. */

@@ -23,7 +23,6 @@ import dev.almadia.v1.Schema;
 import dev.almadia.v1.SchemaReference;
 import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.SchemaVersion;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -244,10 +243,10 @@ final class RegisterCommand extends RegistryCommand {
       if (bytes.length > FILE_BYTES_MAX) {
         throw CliException.usage(name + " is larger than 1 MiB; split the schema with --reference");
       }
-      return TextReader.all(new ByteArrayInputStream(bytes)).replace("\r\n", "\n");
+      return TextReader.all(bytes).replace("\r\n", "\n");
     } catch (BadInputException e) {
       throw CliException.usage(
-          (e.lineNumber() == 0 ? name : "line " + e.lineNumber() + " of " + name)
+          ("line " + e.lineNumber() + " of " + name)
               + " cannot be read: "
               + (source == null ? e.problem() : e.problem().replace("FILE", name)));
     } catch (IOException e) {

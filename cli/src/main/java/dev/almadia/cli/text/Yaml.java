@@ -5,89 +5,71 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import java.util.Map;
+import java.io.StringWriter;
+import java.util.List;
 import java.util.regex.Pattern;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.DumperOptions.FlowStyle;
+import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeId;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.resolver.Resolver;
 
-/**
- * Writes a JSON tree as YAML 1.2 in block style. It quotes strings that could be misread as another
- * type.
- */
+/** Writes a JSON tree as YAML in block style, with SnakeYAML. */
 public final class Yaml {
+  /**
+   * Strings that no reader of YAML 1.1 or 1.2 takes for another type. SnakeYAML alone would quote
+   * only what it misreads itself, and so leave y or 0o17 plain.
+   */
   private static final Pattern PLAIN =
-      Pattern.compile("[A-Za-z_/][A-Za-z0-9_./-]*|[0-9]+(ms|[smhd]|[kKMG]i?B)");
-  private static final Pattern WORD =
-      Pattern.compile("(?i)true|false|yes|no|on|off|null|y|n|\\.nan|\\.inf");
+      Pattern.compile(
+          "(?!(?i:true|false|yes|no|on|off|null|y|n)$)[A-Za-z_/][A-Za-z0-9_./-]*"
+              + "|[0-9]+(ms|[smhd]|[kKMG]i?B)");
+
+  private static final Resolver TYPES = new Resolver();
 
   private Yaml() {}
 
   public static String of(JsonElement element) {
-    StringBuilder out = new StringBuilder();
-    if (isLeaf(element)) {
-      return leaf(element) + "\n";
-    }
-    block(element, 0, out);
+    DumperOptions options = new DumperOptions();
+    options.setIndicatorIndent(2);
+    options.setIndentWithIndicator(true);
+    options.setSplitLines(false);
+    StringWriter out = new StringWriter();
+    new org.yaml.snakeyaml.Yaml(options).serialize(nodeOf(element), out);
     return out.toString();
   }
 
-  private static boolean isLeaf(JsonElement element) {
-    return element.isJsonNull()
-        || element.isJsonPrimitive()
-        || (element.isJsonArray() && element.getAsJsonArray().isEmpty())
-        || (element.isJsonObject() && element.getAsJsonObject().isEmpty());
-  }
-
-  private static void block(JsonElement element, int indent, StringBuilder out) {
-    if (element.isJsonArray()) {
-      array(element.getAsJsonArray(), indent, out);
-    } else {
-      object(element.getAsJsonObject(), indent, out);
-    }
-  }
-
-  private static void array(JsonArray array, int indent, StringBuilder out) {
-    for (JsonElement item : array) {
-      if (isLeaf(item)) {
-        out.append(" ".repeat(indent)).append("- ").append(leaf(item)).append('\n');
-        continue;
+  private static Node nodeOf(JsonElement element) {
+    return switch (element) {
+      case JsonArray array ->
+          new SequenceNode(
+              Tag.SEQ, array.asList().stream().map(Yaml::nodeOf).toList(), FlowStyle.BLOCK);
+      case JsonObject object -> {
+        List<NodeTuple> fields =
+            object.entrySet().stream()
+                .map(field -> new NodeTuple(string(field.getKey()), nodeOf(field.getValue())))
+                .toList();
+        yield new MappingNode(Tag.MAP, fields, FlowStyle.BLOCK);
       }
-      StringBuilder inner = new StringBuilder();
-      block(item, indent + 2, inner);
-      // The first line of the item starts on the line of its dash.
-      out.append(" ".repeat(indent)).append("- ").append(inner, indent + 2, inner.length());
-    }
-  }
-
-  private static void object(JsonObject object, int indent, StringBuilder out) {
-    for (Map.Entry<String, JsonElement> field : object.entrySet()) {
-      out.append(" ".repeat(indent)).append(string(field.getKey())).append(':');
-      if (isLeaf(field.getValue())) {
-        out.append(' ').append(leaf(field.getValue())).append('\n');
-      } else {
-        out.append('\n');
-        block(field.getValue(), indent + 2, out);
+      case JsonPrimitive primitive when primitive.isString() -> string(primitive.getAsString());
+      default -> {
+        // A number keeps its digits.
+        String text = element.toString();
+        Tag type = TYPES.resolve(NodeId.scalar, text, true);
+        yield new ScalarNode(type, text, null, null, ScalarStyle.PLAIN);
       }
-    }
+    };
   }
 
-  private static String leaf(JsonElement element) {
-    if (element.isJsonArray()) {
-      return "[]";
-    }
-    if (element.isJsonObject()) {
-      return "{}";
-    }
-    if (element.isJsonNull()) {
-      return "null";
-    }
-    JsonPrimitive primitive = element.getAsJsonPrimitive();
-    return primitive.isString() ? string(primitive.getAsString()) : primitive.getAsString();
-  }
-
-  private static String string(String text) {
-    if (PLAIN.matcher(text).matches() && !WORD.matcher(text).matches()) {
-      return text;
-    }
-    // A JSON string is a YAML double-quoted string.
-    return Json.compact(new JsonPrimitive(text));
+  private static Node string(String text) {
+    boolean isPlain = PLAIN.matcher(text).matches();
+    return new ScalarNode(
+        Tag.STR, text, null, null, isPlain ? ScalarStyle.PLAIN : ScalarStyle.DOUBLE_QUOTED);
   }
 }

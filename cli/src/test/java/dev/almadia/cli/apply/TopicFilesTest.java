@@ -104,7 +104,7 @@ class TopicFilesTest {
           .isEqualTo(read(text));
     }
     assertThatThrownBy(() -> read(text.getBytes(StandardCharsets.ISO_8859_1), "-"))
-        .hasMessageContaining(":4: it is not UTF-8");
+        .hasMessageContaining(":4: it is not text in UTF-8");
   }
 
   @Test

@@ -59,12 +59,12 @@ class CsvRecordsTest {
   }
 
   @Test
-  void otherEncodingsAreRefusedWithLineAndColumn() {
+  void otherEncodingsAreRefusedWithTheirLine() {
     InputStream file = bytes(TABLE, Charset.forName("windows-1252"));
     assertThatThrownBy(() -> read(csv(file, null, null)))
         .isInstanceOfSatisfying(
             BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
-        .hasMessageContaining("byte 0xfc in column 9");
+        .hasMessage(TextReader.NOT_TEXT);
   }
 
   @Test

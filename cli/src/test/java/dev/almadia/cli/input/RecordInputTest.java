@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.codec.text.BadInputException;
-import dev.almadia.codec.text.InputEncoding;
 import dev.almadia.codec.text.JsonRecords;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.Record;
 import java.io.ByteArrayInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -31,7 +31,7 @@ class RecordInputTest {
 
   /** A file with this text. */
   static InputStream bytes(String text, Charset charset) {
-    return new InputEncoding(new ByteArrayInputStream(text.getBytes(charset)));
+    return new ByteArrayInputStream(text.getBytes(charset));
   }
 
   static InputStream bytes(String text) {
@@ -65,7 +65,8 @@ class RecordInputTest {
   }
 
   private List<String> lines(InputStream in, String separator) throws IOException {
-    return read(new TextRecords(new LineReader(in), separator, notes::add));
+    return read(
+        new TextRecords(new LineReader(new TextReader(in).asUtf8()), separator, notes::add));
   }
 
   @ParameterizedTest
@@ -78,36 +79,55 @@ class RecordInputTest {
         .containsExactly("null=ü");
   }
 
-  @Test
-  void whatIsNoTextIsRefusedWithTheCommandThatHelps() {
-    byte[] gzip = {0x1f, (byte) 0x8b, 8, 0, 0};
-    byte[] workbook = {'P', 'K', 3, 4, 0};
-    assertThatThrownBy(() -> lines(new InputEncoding(new ByteArrayInputStream(gzip)), null))
-        .hasMessageContaining("zcat");
-    assertThatThrownBy(() -> lines(new InputEncoding(new ByteArrayInputStream(workbook)), null))
-        .hasMessageContaining("CSV UTF-8");
-    assertThatThrownBy(() -> lines(bytes("Müller\nb\n", StandardCharsets.UTF_16LE), null))
-        .hasMessageContaining("iconv -f UTF-16LE -t UTF-8");
+  /** The starts of gzip, of ZIP, of UTF-16 without a mark, of UTF-32, and half a character. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1f8b080000", "504b03041400", "61000a00", "fffe000061000000", "61c3"})
+  void whatIsNotTextGetsOneMessage(String hex) {
+    byte[] bytes = HexFormat.of().parseHex(hex);
+    assertThatThrownBy(() -> lines(new ByteArrayInputStream(bytes), null))
+        .hasMessage(TextReader.NOT_TEXT);
   }
 
-  @Test
-  void otherEncodingsAreRefusedWithLineAndColumn() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 20_000})
+  void theRecordsBeforeAWrongByteAreReadAndItsLineIsNamed(int good) throws IOException {
     Charset windows = Charset.forName("windows-1252");
-    String text = "{\"value\":\"a\"}\n{\"value\":\"Müller\"}\n";
-    JsonRecords records = new JsonRecords(new TextReader(bytes(text, windows)));
-    assertThatThrownBy(() -> read(records))
-        .isInstanceOfSatisfying(
-            BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(2))
-        .hasMessageContaining("not UTF-8 (byte 0xfc in column 12)")
-        .hasMessageContaining("iconv -f WINDOWS-1252 -t UTF-8");
+    String text = "{\"value\":\"a\"}\n".repeat(good) + "{\"value\":\"Müller\"}\n";
+    for (RecordInput input :
+        List.of(
+            new JsonRecords(new TextReader(bytes(text, windows))),
+            new TextRecords(
+                new LineReader(new TextReader(bytes(text, windows)).asUtf8()), null, notes::add))) {
+      for (int i = 0; i < good; i++) {
+        assertThat(input.next()).isNotNull();
+      }
+      assertThatThrownBy(input::next)
+          .hasMessage(TextReader.NOT_TEXT)
+          .isInstanceOfSatisfying(
+              BadInputException.class, e -> assertThat(e.lineNumber()).isEqualTo(good + 1));
+    }
   }
 
-  @Test
-  void plainLinesKeepTheirBytesAndWhatIsNoTextIsTold() throws IOException {
-    Charset windows = Charset.forName("windows-1252");
-    assertThat(lines(bytes("a\nü\n\n", windows), null))
-        .containsExactly("null=a", "null=0xfc", "null=");
-    assertThat(notes).hasSize(2).first().asString().contains("line 2", "not UTF-8", "iconv");
+  @ParameterizedTest
+  @ValueSource(strings = {"", "a", "hi", "abc", "\ufeffa", "\ufeffü😀"})
+  void aLineOfAPipeIsReadWithoutWaitingForTheNext(String line) throws IOException {
+    InputStream slowPipe =
+        new FilterInputStream(bytes(line + "\n")) {
+          @Override
+          public int read(byte[] to, int offset, int length) throws IOException {
+            assertThat(in.available()).as("a read that would block").isPositive();
+            return in.read(to, offset, 1);
+          }
+
+          @Override
+          public int available() {
+            return 0;
+          }
+        };
+
+    assertThat(new LineReader(new TextReader(slowPipe).asUtf8()).next())
+        .asString(StandardCharsets.UTF_8)
+        .isEqualTo(line.replace("\ufeff", ""));
   }
 
   @Test

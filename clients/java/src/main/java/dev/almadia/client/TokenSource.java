@@ -42,7 +42,9 @@ public interface TokenSource {
     return new ReloadedFiles<>(
             List.of(file),
             Duration.ZERO,
-            () -> Tokens.parse(SmallFiles.read(file), "'" + file + "'"))
+            () ->
+                Tokens.parse(
+                    SmallFiles.credentials(file, SmallFiles.bytes(file)), "'" + file + "'"))
         ::get;
   }
 }

@@ -5,9 +5,13 @@ import dev.almadia.codec.CodecException;
 import dev.almadia.codec.Codecs;
 import dev.almadia.codec.Unpacker;
 import dev.almadia.v1.Codec;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.xerial.snappy.SnappyOutputStream;
 
 /** The codecs of Kafka batches. */
 public enum KafkaCompression {
@@ -57,9 +61,20 @@ public enum KafkaCompression {
   byte[] compress(int level, byte[] data, int offset, int length) {
     return switch (this) {
       case NONE -> Arrays.copyOfRange(data, offset, offset + length);
-      case SNAPPY -> SnappyWriter.compress(data, offset, length);
+      case SNAPPY -> snappy(data, offset, length);
       case GZIP, LZ4, ZSTD -> Codecs.compress(codec(), level, data, offset, length);
     };
+  }
+
+  /** Compresses to snappy-java's stream, as Kafka's brokers do. */
+  private static byte[] snappy(byte[] data, int offset, int length) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (SnappyOutputStream stream = new SnappyOutputStream(out)) {
+      stream.write(data, offset, length);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return out.toByteArray();
   }
 
   /** Decompresses data of unknown size; null if that exceeds the limit. NONE shares the input. */

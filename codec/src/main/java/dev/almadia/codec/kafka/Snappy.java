@@ -21,14 +21,14 @@ final class Snappy {
   private static final byte[] STREAM_MAGIC = {(byte) 0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
 
   /** The magic and two version numbers. */
-  static final int STREAM_HEADER_BYTES = 16;
+  private static final int STREAM_HEADER_BYTES = 16;
 
-  static final int LITERALS = 0;
+  private static final int LITERALS = 0;
   private static final int SHORT_COPY = 1;
-  static final int COPY = 2;
+  private static final int COPY = 2;
 
   /** From this value on, a literal run's length is in the next 1 to 4 bytes. */
-  static final int LONG_LITERALS = 60;
+  private static final int LONG_LITERALS = 60;
 
   /** The densest element copies 64 bytes and takes 3. */
   private static final int RATIO_MAX = 22;
@@ -46,10 +46,6 @@ final class Snappy {
     if (inflatedBytes > (long) RATIO_MAX * length) {
       throw bad("the size does not match");
     }
-  }
-
-  static byte[] streamMagic() {
-    return STREAM_MAGIC.clone();
   }
 
   /** Returns null if the declared size exceeds the limit. */

@@ -292,8 +292,7 @@ public final class JsonRecords implements RecordInput {
       boolean isDocument =
           documentFields.contains(field) || (isKey && isDecoded && !documentFields.isEmpty());
       ByteString bytes =
-          InputEncoding.bytes(
-              isDocument && part.isString ? new JsonPrimitive(content).toString() : content);
+          utf8Of(isDocument && part.isString ? new JsonPrimitive(content).toString() : content);
       if (isDocument) {
         documentsRead.put(field, part.origin.build());
       }
@@ -430,7 +429,7 @@ public final class JsonRecords implements RecordInput {
 
     private Header header(String name, ByteString value) {
       onHeader.run();
-      return Header.newBuilder().setKeyBytes(InputEncoding.bytes(name)).setValue(value).build();
+      return Header.newBuilder().setKeyBytes(utf8Of(name)).setValue(value).build();
     }
 
     private ByteString nullable() throws IOException {
@@ -456,8 +455,7 @@ public final class JsonRecords implements RecordInput {
 
     /** Text as it is; anything else as its compact JSON. */
     private ByteString content() throws IOException {
-      return InputEncoding.bytes(
-          json.peek() == JsonToken.STRING ? json.nextString() : compact(json));
+      return utf8Of(json.peek() == JsonToken.STRING ? json.nextString() : compact(json));
     }
   }
 
@@ -501,5 +499,26 @@ public final class JsonRecords implements RecordInput {
     } while (depth > 0);
     out.flush();
     return compact.toString();
+  }
+
+  /**
+   * The bytes of a text.
+   *
+   * @throws IllegalArgumentException if an escape gave half a surrogate pair, which has no bytes
+   */
+  private static ByteString utf8Of(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))) {
+        if (!Character.isSupplementaryCodePoint(text.codePointAt(i))) {
+          throw new IllegalArgumentException(
+              String.format(
+                  Locale.ROOT,
+                  "\\u%04x is half a surrogate pair, not a character",
+                  (int) text.charAt(i)));
+        }
+        i++;
+      }
+    }
+    return ByteString.copyFromUtf8(text);
   }
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec.text;
 
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -29,12 +32,16 @@ public final class SmallFiles {
   private SmallFiles() {}
 
   /**
-   * Reads a file or pipe in UTF-8 or UTF-16, with or without a byte order mark.
+   * Reads a file or pipe with {@link TextReader}, which the Java client cannot use.
    *
    * @throws IOException with one line that names the file and quotes none of its text
    */
   public static String read(Path file) throws IOException {
-    return text(file, bytes(file));
+    try {
+      return TextReader.all(bytes(file));
+    } catch (BadInputException e) {
+      throw notText(file, e);
+    }
   }
 
   /** Reads a file or pipe as it is. A pipe is read once, and later calls return the same. */
@@ -82,12 +89,23 @@ public final class SmallFiles {
     }
   }
 
-  /** Decodes the bytes of this file. */
-  public static String text(Path file, byte[] bytes) throws IOException {
+  /**
+   * Decodes a token or a PEM file, in the encodings that {@link #read} takes. The Java client reads
+   * these too, and SnakeYAML must not become its dependency, so this needs only the JDK.
+   */
+  public static String credentials(Path file, byte[] bytes) throws IOException {
+    boolean hasUtf16Mark = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
+    Charset charset = hasUtf16Mark ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     try {
-      return TextReader.all(new ByteArrayInputStream(bytes));
-    } catch (BadInputException e) {
-      throw new IOException("'" + file + "' is not text in UTF-8 or UTF-16", e);
+      String text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return text.startsWith("\uFEFF") ? text.substring(1) : text;
+    } catch (CharacterCodingException e) {
+      throw notText(file, e);
     }
+  }
+
+  private static IOException notText(Path file, IOException cause) {
+    return new IOException(
+        "'" + file + "' is not text in UTF-8 or UTF-16; save it as UTF-8", cause);
   }
 }

@@ -1,62 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec.text;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CoderResult;
+import java.io.StringWriter;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /**
- * Decodes UTF-8 for a parser and tracks the line number. It rejects invalid bytes. It also rejects
- * records too large for any broker, so that an unclosed quote cannot fill the memory. One thread.
+ * Reads a user's text, and tracks the line number. SnakeYAML's {@link UnicodeReader} decodes UTF-8,
+ * or UTF-16 with a byte order mark. Other bytes and the character NUL are refused. So are records
+ * too large for any broker, so that an unclosed quote cannot fill the memory. One thread.
  */
 public final class TextReader extends Reader {
   /** A broker takes records of 10 MiB, and base64 or escapes make their text longer. */
   public static final int RECORD_CHARS_MAX = 16 << 20;
 
+  /** The problem of bytes that are not text. A caller may put the file's name for FILE. */
+  public static final String NOT_TEXT =
+      "it is not text in UTF-8, or in UTF-16 with a byte order mark; unpack or convert it first,"
+          + " such as: iconv -f WINDOWS-1252 -t UTF-8 FILE";
+
   private static final int BUFFER_CHARS = 64 << 10;
 
-  private final InputStream in;
-  private final CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
-  private final ByteBuffer bytes = ByteBuffer.allocate(BUFFER_CHARS).limit(0);
-  private final CharBuffer chars = CharBuffer.allocate(BUFFER_CHARS).limit(0);
+  private final Reader decoder;
 
-  /** Number of the line of the last character that was read, and how many of it were. */
-  private long lineNumber = 1;
+  /** Holds unread text from position to limit, and only NUL behind it. */
+  private final char[] chars = new char[BUFFER_CHARS];
 
-  private long column;
+  private int position;
+  private int limit;
+
+  /** The line of the last character that was read; 0 before the first. */
+  private long lineNumber;
+
   private char last = '\n';
   private boolean isInputDone;
+  private boolean isDamagedAhead;
   private boolean isAtEnd;
   private long recordChars;
   private long recordLineNumber = 1;
 
-  /** A byte that is no UTF-8, behind what is in the buffer; -1 if there is none. */
-  private int wrongByte = -1;
-
+  /** Wraps an unread stream, and reads it lazily. */
   public TextReader(InputStream in) {
-    this.in = in;
+    this.decoder = new UnicodeReader(new PromptStart(in));
   }
 
-  /** A whole text that is not large; with or without a mark, in UTF-8 or UTF-16. */
-  public static String all(InputStream in) throws IOException {
-    StringBuilder all = new StringBuilder();
-    TextReader reader = new TextReader(new InputEncoding(in));
-    char[] part = new char[BUFFER_CHARS];
-    for (int count = reader.read(part); count >= 0; count = reader.read(part)) {
-      all.append(part, 0, count);
-      reader.beginRecord();
+  /** Decodes a whole file, whose size the caller has bounded. */
+  public static String all(byte[] bytes) throws IOException {
+    StringWriter all = new StringWriter();
+    TextReader reader = new TextReader(new ByteArrayInputStream(bytes));
+    while (reader.fill()) {
+      all.write(reader.takeBuffered());
     }
     return all.toString();
   }
 
+  /** Returns the text as UTF-8 without a byte order mark. The caller bounds its records. */
+  public InputStream asUtf8() {
+    return new Utf8();
+  }
+
   /** The line of what was read last, from 1. */
   public long lineNumber() {
-    return lineNumber;
+    return Math.max(1, lineNumber);
   }
 
   /** Whether a reader has met the end of the text. */
@@ -71,7 +82,7 @@ public final class TextReader extends Reader {
 
   /** Whether more can be read without asking the stream again. */
   public boolean hasBuffered() {
-    return chars.hasRemaining() || bytes.hasRemaining();
+    return position < limit;
   }
 
   public void beginRecord() {
@@ -81,12 +92,12 @@ public final class TextReader extends Reader {
 
   /** Returns the buffered text that comes next, without consuming it. */
   public String ahead() {
-    return chars.toString();
+    return new String(chars, position, limit - position);
   }
 
-  /** Whether what comes next ends at a byte that is no UTF-8. */
+  /** Whether bytes that are not text follow what {@link #ahead} gives. */
   public boolean isDamagedAhead() {
-    return wrongByte >= 0;
+    return isDamagedAhead;
   }
 
   /**
@@ -95,13 +106,47 @@ public final class TextReader extends Reader {
    * @return false at the end of the text, or if there is no room for more
    */
   public boolean lookFurther() throws IOException {
-    chars.compact();
-    int before = chars.position();
-    try {
-      return decode() && chars.position() > before;
-    } finally {
-      chars.flip();
+    int kept = limit - position;
+    System.arraycopy(chars, position, chars, 0, kept);
+    Arrays.fill(chars, kept, limit, '\0');
+    position = 0;
+    limit = kept;
+    // A character may need two places.
+    if (!isInputDone && !isDamagedAhead && chars.length - limit >= 2) {
+      decode();
     }
+    if (isDamagedAhead && limit == 0) {
+      throw new BadInputException(nextLineNumber(), NOT_TEXT);
+    }
+    return limit > kept;
+  }
+
+  /**
+   * Appends text to the buffer. The decoder fills the buffer up to a wrong byte before it throws,
+   * but does not say how far. The first NUL shows that, and so the error gets its line.
+   */
+  private void decode() throws IOException {
+    int end;
+    try {
+      int count = decoder.read(chars, limit, chars.length - limit);
+      isInputDone = count < 0;
+      end = limit + Math.max(0, count);
+    } catch (CharacterCodingException e) {
+      isDamagedAhead = true;
+      end = chars.length;
+    }
+    int at = limit;
+    while (at < end && chars[at] != '\0') {
+      at++;
+    }
+    limit = at;
+    isDamagedAhead |= at < end;
+  }
+
+  /** Returns false at the end of the text. */
+  private boolean fill() throws IOException {
+    isAtEnd = !hasBuffered() && !lookFurther();
+    return !isAtEnd;
   }
 
   /** Reads to the end of a line at most, so that the line of what was read is known. */
@@ -110,28 +155,19 @@ public final class TextReader extends Reader {
     if (length == 0) {
       return 0;
     }
-    if (!chars.hasRemaining()) {
-      chars.clear();
-      boolean isAny = decode();
-      chars.flip();
-      if (!isAny) {
-        isAtEnd = true;
-        return -1;
-      }
+    if (!fill()) {
+      return -1;
     }
     int count = 0;
-    while (count < length && chars.hasRemaining()) {
-      char c = chars.get();
-      boolean isNewLine = last == '\n' || (last == '\r' && c != '\n');
-      if (isNewLine && count > 0) {
-        chars.position(chars.position() - 1);
-        break;
-      }
-      if (isNewLine && column > 0) {
+    while (count < length && position < limit) {
+      char c = chars[position];
+      if (last == '\n' || (last == '\r' && c != '\n')) {
+        if (count > 0) {
+          break;
+        }
         lineNumber++;
-        column = 0;
       }
-      column++;
+      position++;
       last = c;
       to[offset + count++] = c;
     }
@@ -146,41 +182,47 @@ public final class TextReader extends Reader {
     return count;
   }
 
-  private long nextLineNumber() {
-    return last == '\n' && column > 0 ? lineNumber + 1 : lineNumber;
+  /** Consumes the buffer, which must not be empty. Only LF ends a line here. */
+  private String takeBuffered() {
+    String text = ahead();
+    lineNumber = nextLineNumber();
+    for (int at = text.indexOf('\n');
+        at >= 0 && at < text.length() - 1;
+        at = text.indexOf('\n', at + 1)) {
+      lineNumber++;
+    }
+    last = chars[limit - 1];
+    position = limit;
+    return text;
   }
 
-  /** Puts more characters behind those in the buffer; false at the end of the text. */
-  private boolean decode() throws IOException {
-    while (true) {
-      if (wrongByte >= 0) {
-        if (chars.position() > 0) {
-          return true;
-        }
-        throw new BadInputException(
-            nextLineNumber(), InputEncoding.notUtf8(wrongByte, last == '\n' ? 1 : column + 1));
-      }
-      int before = chars.position();
-      CoderResult result = decoder.decode(bytes, chars, isInputDone);
-      if (result.isMalformed()) {
-        wrongByte = bytes.get(bytes.position()) & 0xff;
-        continue;
-      }
-      if (chars.position() > before || result.isOverflow()) {
-        return true;
-      }
-      if (isInputDone) {
-        return false;
-      }
-      bytes.compact();
-      int count = in.read(bytes.array(), bytes.position(), bytes.remaining());
-      bytes.position(bytes.position() + Math.max(0, count)).flip();
-      isInputDone = count < 0;
-    }
+  private long nextLineNumber() {
+    return last == '\n' ? lineNumber + 1 : lineNumber;
   }
 
   @Override
   public void close() throws IOException {
-    in.close();
+    decoder.close();
+  }
+
+  private final class Utf8 extends InputStream {
+    private InputStream part = InputStream.nullInputStream();
+
+    @Override
+    public int read() throws IOException {
+      return nextPart().read();
+    }
+
+    @Override
+    public int read(byte[] to, int offset, int length) throws IOException {
+      return nextPart().read(to, offset, length);
+    }
+
+    private InputStream nextPart() throws IOException {
+      if (part.available() == 0 && fill()) {
+        part = new ByteArrayInputStream(takeBuffered().getBytes(StandardCharsets.UTF_8));
+      }
+      return part;
+    }
   }
 }

@@ -111,7 +111,7 @@ public final class Pem {
               + (isPkcs12 ? "pkcs12 -nodes" : command + " -inform der")
               + " -in FILE'");
     }
-    return SmallFiles.text(file, bytes);
+    return SmallFiles.credentials(file, bytes);
   }
 
   private static byte[] decode(MatchResult block) {

@@ -2,7 +2,7 @@
 package dev.almadia.kafka.mirror;
 
 import com.google.common.base.Throwables;
-import com.google.common.base.Utf8;
+import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.Mirror;
 import java.io.IOException;
 import java.io.StringReader;
@@ -82,12 +82,12 @@ public final class ClientSettings {
 
   /** The text of a file in one of the encodings that {@link #read} takes. */
   public static String decode(byte[] bytes) {
-    String latin = new String(bytes, StandardCharsets.ISO_8859_1);
-    if (latin.startsWith("\u00ff\u00fe") || latin.startsWith("\u00fe\u00ff")) {
-      return new String(bytes, StandardCharsets.UTF_16);
+    try {
+      return TextReader.all(bytes);
+    } catch (IOException e) {
+      // Latin-1 is the encoding that the format of Java properties specifies.
+      return new String(bytes, StandardCharsets.ISO_8859_1);
     }
-    String text = Utf8.isWellFormed(bytes) ? new String(bytes, StandardCharsets.UTF_8) : latin;
-    return text.startsWith("\ufeff") ? text.substring(1) : text;
   }
 
   /** Why a client cannot be made from its settings. Kafka's own texts may quote a password. */

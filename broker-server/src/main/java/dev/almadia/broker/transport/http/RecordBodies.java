@@ -10,7 +10,6 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.Documents;
-import dev.almadia.codec.text.InputEncoding;
 import dev.almadia.codec.text.JsonRecords;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
@@ -144,12 +143,14 @@ final class RecordBodies {
     return new Item(Record.newBuilder().setValue(value), null, line, documents);
   }
 
-  /** Windows saves text with a byte order mark, or as UTF-16. */
+  /**
+   * Text becomes UTF-8. Other bytes stay, so one odd log line does not cost a shipper its batch.
+   */
   private static ByteString asUtf8(ByteString body) {
     try {
-      return ByteString.readFrom(new InputEncoding(body.newInput()));
+      return ByteString.readFrom(new TextReader(body.newInput()).asUtf8());
     } catch (BadInputException e) {
-      throw malformed(0, e.problem());
+      return body;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -199,9 +200,7 @@ final class RecordBodies {
     heap.expectPeak((long) HeapUse.JSON_COPIES * body.size());
     List<Item> items = new ArrayList<>();
     JsonRecords input =
-        new JsonRecords(
-                new TextReader(new InputEncoding(body.newInput())),
-                "put the event into the field 'value'")
+        new JsonRecords(new TextReader(body.newInput()), "put the event into the field 'value'")
             .withDocuments(documents)
             .onHeaders(HEADERS_COUNTED, () -> heap.keep(HEADERS_COUNTED * HEADER_BYTES));
     try {

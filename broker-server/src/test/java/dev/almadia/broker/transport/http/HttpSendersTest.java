@@ -112,6 +112,15 @@ class HttpSendersTest {
   }
 
   @Test
+  void aLineThatIsNotTextIsStoredAsItIs() throws Exception {
+    ByteString lines = ByteString.copyFrom("tea\ncafé\n", StandardCharsets.ISO_8859_1);
+
+    assertThat(post("?format=values", lines).status()).isEqualTo(200);
+
+    assertThat(stored()).hasSize(2).last().asString().contains("Y2Fm6Q==");
+  }
+
+  @Test
   void linesInUtf16AreStoredAsUtf8() throws Exception {
     ByteString lines = ByteString.copyFrom("\uFEFFcafé\r\ntea\r\n", StandardCharsets.UTF_16LE);
 
