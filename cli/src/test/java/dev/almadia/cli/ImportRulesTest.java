@@ -26,9 +26,6 @@ class ImportRulesTest {
     noClasses()
         .that()
         .resideOutsideOfPackages("..cli.server", "..cli.demo", "..cli.help", "..cli.certs")
-        // It runs pure rules of the broker on facts from the public API.
-        .and()
-        .doNotHaveSimpleName("OlderBrokerChecks")
         // They read segments without a broker.
         .and()
         .haveNameNotMatching(".*\\.Bucket(Reader|Scan)(\\$.*)?")

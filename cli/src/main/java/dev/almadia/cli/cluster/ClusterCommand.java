@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
     },
     commandListHeading = "%nCommands:%n",
     subcommands = {
-      ClusterCommand.Info.class,
+      ClusterCommand.ShowInfo.class,
       ClusterCommand.Health.class,
       ClusterWatchCommand.class,
       ClusterHistoryCommand.class,
@@ -56,7 +56,7 @@ public final class ClusterCommand {
       name = "info",
       description = "Describe the cluster: identity, metadata leader, brokers, size.",
       footer = {"  almadia cluster info", "  almadia cluster info -o yaml", ""})
-  static final class Info extends AdminCommand {
+  static final class ShowInfo extends AdminCommand {
     @Override
     protected int run(Admin admin) {
       GetClusterResponse cluster = admin.cluster();
@@ -81,7 +81,15 @@ public final class ClusterCommand {
       if (global.format() != GlobalOptions.Format.table) {
         return "";
       }
-      List<Topic> topics = admin.listTopics("");
+      List<Topic> topics;
+      try {
+        topics = admin.listTopics("");
+      } catch (AlmadiaException e) {
+        if (!Errors.isBrokerTooOld(e)) {
+          throw e;
+        }
+        return "not counted until the brokers are upgraded";
+      }
       int partitions = topics.stream().mapToInt(Topic::getPartitions).sum();
       int own = cluster.getPartitions() - partitions;
       return Units.count(topics.size())

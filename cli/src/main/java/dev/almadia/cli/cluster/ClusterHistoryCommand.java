@@ -3,11 +3,13 @@ package dev.almadia.cli.cluster;
 
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
+import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.GetHistoryRequest;
 import dev.almadia.v1.GetHistoryResponse;
 import dev.almadia.v1.HistoryPoint;
@@ -50,7 +52,7 @@ final class ClusterHistoryCommand extends ClientCommand {
       GetHistoryResponse history = client.admin().monitoring().history(request);
       if (history.getSeriesList().stream().allMatch(series -> series.getPointsCount() == 0)) {
         if (group != null) {
-          var _ = client.admin().groups().get(group, false); // fails for a mistyped name
+          checkExists(client, group);
         }
         console.hint("nothing has been measured yet");
       }
@@ -101,5 +103,16 @@ final class ClusterHistoryCommand extends ClientCommand {
     Table table = new Table(headings);
     rows.values().forEach(table::row);
     return table;
+  }
+
+  /** Fails for a mistyped name. Brokers of the previous release are not asked. */
+  private static void checkExists(AlmadiaClient client, String group) {
+    try {
+      var _ = client.admin().groups().get(group, false);
+    } catch (AlmadiaException e) {
+      if (!Errors.isBrokerTooOld(e)) {
+        throw e;
+      }
+    }
   }
 }

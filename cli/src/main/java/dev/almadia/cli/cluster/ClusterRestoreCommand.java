@@ -63,17 +63,8 @@ final class ClusterRestoreCommand extends AdminCommand {
     if (!config.isEmpty()) {
       request.setConfig(TopicConfigs.parse(config));
     }
-    boolean hasOptions = history > 1 || !config.isEmpty();
-    boolean mayPause = !validateOnly && RestoredTopics.isWatched(console);
-    if (hasOptions || mayPause) {
-      RestoreClusterResponse planned = send(admin, request, true);
-      if (hasOptions) {
-        RestoredTopics.checkUnderstood(
-            planned.getHistory(), history > 1 ? "--history" : "--config");
-      }
-      if (mayPause) {
-        RestoredTopics.pauseForRetention(planned.getTopicsList(), console);
-      }
+    if (!validateOnly && RestoredTopics.isWatched(console)) {
+      RestoredTopics.pauseForRetention(send(admin, request, true).getTopicsList(), console);
     }
     RestoreClusterResponse response = send(admin, request, validateOnly);
     output()

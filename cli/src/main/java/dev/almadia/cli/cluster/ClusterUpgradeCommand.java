@@ -31,8 +31,6 @@ import picocli.CommandLine.Option;
     subcommands = {ClusterUpgradeCommand.Status.class, ClusterUpgradeCommand.Finish.class})
 @SuppressWarnings("unused") // Read by picocli.
 final class ClusterUpgradeCommand {
-  private static final int LEVEL_OF_0_3 = 2;
-
   /** The lowest replication factor that survives the loss of a broker. */
   private static final int SAFE_FACTOR = 3;
 
@@ -85,10 +83,6 @@ final class ClusterUpgradeCommand {
       Upgrade upgrade = admin.upgrade();
       output().one(upgrade, table(upgrade));
       console.say(next(upgrade));
-      if (isUnderWay(upgrade) && upgrade.getFeatureLevel() == LEVEL_OF_0_3) {
-        console.say(
-            "until the upgrade is finished, backups lack queue groups, and record ids remove no duplicates for idempotent producers");
-      }
       return ExitCode.OK;
     }
   }

@@ -234,6 +234,11 @@ public final class Errors {
     return Excerpts.oneLine(text);
   }
 
+  /** Whether the client has refused a call because the broker is of an older release. */
+  public static boolean isBrokerTooOld(AlmadiaException e) {
+    return e.reason().equals("VERSION_TOO_OLD");
+  }
+
   /** Whether a failure says that no broker can be reached or none answers in time. */
   public static boolean isUnavailable(AlmadiaException e) {
     return e.code() == Status.Code.UNAVAILABLE || e.code() == Status.Code.DEADLINE_EXCEEDED;

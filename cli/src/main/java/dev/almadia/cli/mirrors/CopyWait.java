@@ -87,7 +87,7 @@ final class CopyWait {
     }
   }
 
-  /** Brokers before 0.5.0 report only the topics' states and lags. */
+  /** A topic has caught up when it has the records from before the start of the wait. */
   static Result resultOf(DescribeMirrorResponse described, Duration waited) {
     List<MirrorGap> gaps = new ArrayList<>(described.getCompleteness().getGapsList());
     gaps.removeIf(gap -> gap.getKind() == MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT);
@@ -108,11 +108,7 @@ final class CopyWait {
                 "it has not caught up, and is " + MirrorView.state(topic)));
       }
     }
-    boolean isComplete =
-        described.hasCompleteness()
-            ? described.getCompleteness().getComplete()
-            : described.getTopicsCount() > 0;
-    if (gaps.isEmpty() && !isComplete) {
+    if (gaps.isEmpty() && !described.getCompleteness().getComplete()) {
       gaps.add(
           gap(
               MirrorGapKind.MIRROR_GAP_KIND_BLOCKED,

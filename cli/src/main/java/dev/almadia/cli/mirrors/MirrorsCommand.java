@@ -187,7 +187,7 @@ public final class MirrorsCommand {
     @Option(
         names = "--whole",
         description =
-            "Let a mirror from before 0.5.0 also copy all topic settings, schemas and queue groups")
+            "Make a mirror that is not whole also copy all topic settings, schemas and queue groups")
     private boolean whole;
 
     @Option(
@@ -226,17 +226,6 @@ public final class MirrorsCommand {
       }
       try (AlmadiaClient client = connectForSource()) {
         UpdateMirrorResponse updated = client.mirrors().update(request.build());
-        if (request.hasCopyAnew()
-            && updated.getTopicsList().stream()
-                .noneMatch(
-                    topic -> topic.getTopic().equals(copyAnew) && topic.getPartitionCount() > 0)) {
-          throw new CliException(
-              ExitCode.PRECONDITION,
-              "the brokers do not confirm the new copy; --copy-anew needs 0.5.0 or later");
-        }
-        if (whole && !updated.getMirror().getWhole()) {
-          throw new CliException(ExitCode.PRECONDITION, "--whole needs brokers of 0.5.0 or later");
-        }
         output()
             .tree(
                 Json.of(updated),

@@ -9,7 +9,6 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
-import dev.almadia.codec.text.TopicWarnings;
 import dev.almadia.v1.MirrorPartition;
 import dev.almadia.v1.MirrorTopic;
 import dev.almadia.v1.PromoteTopicsRequest;
@@ -118,11 +117,7 @@ final class PromoteCommand extends MirrorCommand {
             "the mirror has no topics, so nothing was promoted; see: almadia mirrors describe "
                 + name);
       }
-      // Brokers before 0.5.0 send no warnings.
-      (promoted.getWarningsCount() == 0
-              ? List.of(TopicWarnings.PROMOTED_RESENDS)
-              : promoted.getWarningsList())
-          .forEach(warning -> console.say(Errors.oneLine(warning)));
+      promoted.getWarningsList().forEach(warning -> console.say(Errors.oneLine(warning)));
       return done.stream().allMatch(MirrorView::isPromoted) ? ExitCode.OK : ExitCode.PARTLY_DONE;
     }
   }

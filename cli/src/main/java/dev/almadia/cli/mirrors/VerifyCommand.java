@@ -57,9 +57,7 @@ final class VerifyCommand extends MirrorCommand {
     }
     JsonObject tree = new JsonObject();
     tree.add("partitions", results);
-    if (copy.described().hasCompleteness()) {
-      tree.add("completeness", Json.of(copy.described().getCompleteness()));
-    }
+    tree.add("completeness", Json.of(copy.described().getCompleteness()));
     output()
         .tree(
             tree,

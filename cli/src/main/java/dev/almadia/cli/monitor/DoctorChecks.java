@@ -82,7 +82,7 @@ final class DoctorChecks {
         .toList();
   }
 
-  /** The broker's result for an area; empty if it is too old to check it. */
+  /** The broker's result for an area; empty if the broker has not checked it. */
   private CheckResult area(String name) {
     return facts.health().getChecksList().stream()
         .filter(area -> area.getName().equals(name))

@@ -42,16 +42,9 @@ record DoctorFacts(
    * @param info what it says of itself; null if it did not answer
    * @param sees the brokers as it sees them; empty if it did not answer
    * @param failure why it did not answer, in one line; empty if it did
-   * @param sentMs this machine's time before the call for info
-   * @param receivedMs its time after that call
    */
   record Probe(
-      Broker broker,
-      @Nullable GetServerInfoResponse info,
-      List<Broker> sees,
-      String failure,
-      long sentMs,
-      long receivedMs) {
+      Broker broker, @Nullable GetServerInfoResponse info, List<Broker> sees, String failure) {
 
     Probe {
       sees = List.copyOf(sees);
@@ -73,11 +66,7 @@ record DoctorFacts(
     Admin admin = client.admin();
     GetClusterResponse cluster = admin.cluster();
     GetClusterHealthResponse health = admin.monitoring().allChecks();
-    List<Probe> probes = probe(cluster.getBrokersList(), options);
-    if (health.getChecksCount() == 0) {
-      health = OlderBrokerChecks.run(admin, new DoctorFacts(cluster, health, probes));
-    }
-    return new DoctorFacts(cluster, health, probes);
+    return new DoctorFacts(cluster, health, probe(cluster.getBrokersList(), options));
   }
 
   private static List<Probe> probe(List<Broker> brokers, ClientOptions options)
@@ -107,10 +96,7 @@ record DoctorFacts(
         AlmadiaClient.connect(
             options.withServers(List.of(HostAndPort.parse(broker.getEndpoint()))))) {
       List<Broker> sees = client.admin().listBrokers();
-      // The connection is open by now, so the clocks are compared over one short call.
-      long sentMs = System.currentTimeMillis();
-      GetServerInfoResponse info = client.admin().serverInfo();
-      return new Probe(broker, info, sees, "", sentMs, System.currentTimeMillis());
+      return new Probe(broker, client.admin().serverInfo(), sees, "");
     } catch (AlmadiaException e) {
       return silent(broker, Errors.oneLine(Errors.why(e)));
     } catch (IllegalArgumentException e) {
@@ -119,6 +105,6 @@ record DoctorFacts(
   }
 
   private static Probe silent(Broker broker, String failure) {
-    return new Probe(broker, null, List.of(), failure, 0, 0);
+    return new Probe(broker, null, List.of(), failure);
   }
 }

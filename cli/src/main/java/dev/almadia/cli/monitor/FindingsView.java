@@ -177,7 +177,7 @@ public final class FindingsView {
     return Units.count(count, "partition");
   }
 
-  /** Brokers up to 0.5.0 mark no replica as out of sync, so the role must fit too. */
+  /** Only a reachable voter counts. */
   private static boolean isInSync(ReplicaState replica) {
     boolean votes =
         replica.getRole() == ReplicaRole.REPLICA_ROLE_LEADER

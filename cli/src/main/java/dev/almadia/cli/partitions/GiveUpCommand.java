@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "LOSES DATA. Give up the damaged batches that no replica can read.",
       "All other records keep their offsets, and readers are told of the loss. Every replica's broker must run. A batch with a readable copy is repaired instead.",
-      "Read errors can be temporary, so check the disks first. If the command is interrupted, run it again. It needs feature level 4."
+      "Read errors can be temporary, so check the disks first. If the command is interrupted, run it again."
     },
     footer = {
       "  almadia partitions give-up orders 3 --dry-run",

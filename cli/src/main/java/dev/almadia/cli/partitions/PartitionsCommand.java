@@ -190,8 +190,7 @@ public final class PartitionsCommand {
     private String transactions(AlmadiaClient client, int columnsMax) {
       try {
         // Internal topics have no staged records.
-        if (topic.startsWith(".")
-            || !client.admin().serverInfo().getFeaturesList().contains(TransactionView.FEATURE)) {
+        if (topic.startsWith(".")) {
           return "";
         }
         return TransactionView.stagedIn(

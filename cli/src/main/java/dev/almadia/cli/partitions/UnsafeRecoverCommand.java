@@ -43,8 +43,7 @@ import picocli.CommandLine.Option;
       "A partition resumes from the replica with the newest log, even a repaired or damaged one."
           + " Without one, it is restored from the"
           + " object store if it has tiering. Otherwise it starts empty at the highest offset that"
-          + " is known, and any higher offsets repeat. Its topic stays. Partitions without a"
-          + " survivor need feature level 3.",
+          + " is known, and any higher offsets repeat. Its topic stays.",
       "Run it with --dry-run first. That prints what each partition loses, and the"
           + " text for --confirm. The text becomes invalid if the cluster changes in"
           + " between. If a recovery is interrupted, run both again."
@@ -148,7 +147,6 @@ final class UnsafeRecoverCommand extends ClientCommand {
       console.say(failed.isEmpty() ? "the recovery is done" : "the recovery has failed");
       exitCode = OperationView.exitCode(operation);
     } else if (!failed.isEmpty()) {
-      // Below feature level 3, the operation would wait for these partitions.
       exitCode = ExitCode.FAILED;
     } else if (isWaiting) {
       operation = new OperationWait(console, global).await(admin, operation, waiting.atMost());
@@ -202,10 +200,8 @@ final class UnsafeRecoverCommand extends ClientCommand {
     return line + (candidate.getSetAside() ? "; its entries are set aside" : "");
   }
 
-  /** Brokers up to 0.3.0 name no action. */
   private static boolean staysDown(RecoverPlan one) {
-    return one.getAction() == RecoverAction.RECOVER_ACTION_NONE
-        || (one.getActionValue() == 0 && one.getSurvivorBrokerId() == 0);
+    return one.getAction() == RecoverAction.RECOVER_ACTION_NONE;
   }
 
   private static String placeOf(RecoverPlan one) {

@@ -117,7 +117,7 @@ final class RedriveCommand extends ClientCommand {
     }
   }
 
-  /** An older broker would ignore the options, and so redrive in a dry run. */
+  /** Until the upgrade is finished, a broker may ignore the options, and redrive in a dry run. */
   private void checkOptions(Admin admin) {
     if ((republishes || !consumerGroup.isEmpty() || planned.dryRun)
         && !admin.serverInfo().getFeaturesList().contains(FEATURE)) {

@@ -28,11 +28,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -150,8 +148,6 @@ final class WorkCommand extends ClientCommand {
   private final AtomicReference<IOException> startFailure = new AtomicReference<>();
 
   /** Jobs whose postponement no broker has confirmed yet. */
-  private final Set<Job> postponing = ConcurrentHashMap.newKeySet();
-
   @Override
   public Integer call() {
     WorkerOptions options = options();
@@ -297,7 +293,6 @@ final class WorkCommand extends ClientCommand {
   private void postpone(Job job, Duration delay) {
     try {
       job.postpone(delay);
-      postponing.add(job);
     } catch (AlmadiaException refusal) {
       job.release(Errors.why(refusal));
       say("releasing " + job + ": " + Errors.why(refusal));
@@ -325,16 +320,10 @@ final class WorkCommand extends ClientCommand {
   }
 
   private final class NoticePrinter implements WorkerListener {
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private boolean hasHinted;
 
     @Override
     public void settled(Job job, SettleAction action) {
-      if (postponing.remove(job)
-          && action == SettleAction.SETTLE_ACTION_RELEASE
-          && !hasWarned.getAndSet(true)) {
-        say("the cluster cannot postpone yet, so these deliveries count; upgrade the brokers");
-      }
       tally.add(
           switch (action) {
             case SETTLE_ACTION_ACCEPT -> Result.ACCEPTED;
@@ -347,7 +336,6 @@ final class WorkCommand extends ClientCommand {
 
     @Override
     public void failed(Job job, Throwable failure) {
-      postponing.remove(job);
       say(
           failure instanceof TimeoutException
               ? "releasing " + job + ": " + failure.getMessage()
@@ -356,7 +344,6 @@ final class WorkCommand extends ClientCommand {
 
     @Override
     public void leaseLost(Job job, AlmadiaException why) {
-      postponing.remove(job);
       say("lost the lease of " + job + ", so it may run twice: " + Errors.why(why));
     }
 

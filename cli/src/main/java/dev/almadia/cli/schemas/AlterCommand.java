@@ -108,7 +108,7 @@ final class AlterCommand extends RegistryCommand {
     try (AlmadiaClient client = connect()) {
       SchemaClient schemas = client.schemas();
       SubjectConfig own = schemas.config(subject).getConfig();
-      UpdateSubjectConfigRequest request = request(own, wanted);
+      UpdateSubjectConfigRequest request = request(wanted);
       if (dry.dryRun) {
         output().one(request, plan(own, wanted));
         console.say("dry run: nothing was changed");
@@ -154,25 +154,10 @@ final class AlterCommand extends RegistryCommand {
     }
   }
 
-  /** Version 0.4.0 removes level and policy together, so the one that stays is set again. */
-  private UpdateSubjectConfigRequest request(SubjectConfig own, SubjectConfig wanted) {
-    boolean resetsLevel = resets.contains(SubjectSetting.COMPATIBILITY);
-    boolean resetsPolicy = resets.contains(SubjectSetting.POLICY);
-    SubjectConfig.Builder config = SubjectConfig.newBuilder();
-    if (resetsLevel && !resetsPolicy) {
-      config.setCompatibilityPolicyValue(own.getCompatibilityPolicyValue());
-    }
-    if (resetsPolicy && !resetsLevel) {
-      config.setCompatibilityValue(own.getCompatibilityValue());
-    }
+  private UpdateSubjectConfigRequest request(SubjectConfig wanted) {
     UpdateSubjectConfigRequest.Builder request = UpdateSubjectConfigRequest.newBuilder();
     resets.forEach(setting -> request.getClearMaskBuilder().addPaths(setting.field().getName()));
-    return request
-        .setConfig(config.mergeFrom(wanted))
-        .setClearCompatibility(resetsLevel || resetsPolicy)
-        .setClearMode(resets.contains(SubjectSetting.MODE))
-        .setForce(force)
-        .build();
+    return request.setConfig(wanted).setForce(force).build();
   }
 
   private Table plan(SubjectConfig own, SubjectConfig wanted) {

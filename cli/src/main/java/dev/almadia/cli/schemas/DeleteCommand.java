@@ -9,15 +9,12 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.SchemaClient;
-import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.DeleteSchemaResponse;
 import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.SchemaVersion;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,17 +70,12 @@ final class DeleteCommand extends RegistryCommand {
       SchemaHints hints = new SchemaHints(client, console);
       List<String> said = new ArrayList<>();
       if (!yes || dry.dryRun) {
-        List<SchemaVersion> affected = affected(client.schemas());
-        List<Integer> numbers = affected.stream().map(SchemaVersion::getVersion).toList();
-        said.addAll(hints.warnOfDelete(request.build()));
+        DeleteSchemaResponse planned = client.schemas().previewDelete(request.build());
+        List<Integer> numbers = planned.getVersionsList();
+        said.addAll(planned.getWarningsList());
+        said.forEach(hints::warn);
         if (dry.dryRun) {
-          output()
-              .one(
-                  DeleteSchemaResponse.newBuilder()
-                      .addAllVersions(numbers)
-                      .addAllWarnings(said)
-                      .build(),
-                  SchemaView.versions(affected));
+          output().one(planned, SchemaView.versions(versionsOf(client.schemas(), numbers)));
           console.say("dry run: would delete " + what(numbers) + "; nothing was deleted");
           return ExitCode.OK;
         }
@@ -122,61 +114,9 @@ final class DeleteCommand extends RegistryCommand {
         + (permanent ? " permanently" : "");
   }
 
-  /**
-   * The versions that the broker would delete. Version 0.4.0 has no preview, so this repeats its
-   * checks.
-   */
-  private List<SchemaVersion> affected(SchemaClient schemas) {
-    List<SchemaVersion> all =
-        schemas.list(
-            ListSchemasRequest.newBuilder().setSubject(subject).setIncludeDeleted(true).build());
-    List<SchemaVersion> named =
-        all.stream()
-            .filter(one -> permanent || !one.getDeleted())
-            .filter(one -> version == null || version < 0 || version == one.getVersion())
-            .toList();
-    if (named.isEmpty()) {
-      throw new CliException(
-          ExitCode.NOT_FOUND,
-          ("subject " + SchemaView.quoted(subject) + " has no " + (permanent ? "" : "live "))
-              + (version == null || version < 0 ? "version" : "version " + version)
-              + ("; see: almadia schemas describe " + ShellWords.quote(subject)));
-    }
-    List<SchemaVersion> affected =
-        version == null ? named : named.subList(named.size() - 1, named.size());
-    if (permanent && !affected.stream().allMatch(SchemaVersion::getDeleted)) {
-      throw refused("needs a soft delete first; leave out --permanent");
-    }
-    String mode = Words.of(schemas.config(subject).getEffective().getMode());
-    if (mode.startsWith("READONLY")) {
-      throw refused("is in mode " + mode + "; 'almadia schemas alter' changes that");
-    }
-    checkReferrers(schemas, affected);
-    return affected;
-  }
-
-  private void checkReferrers(SchemaClient schemas, List<SchemaVersion> affected) {
-    Set<Integer> numbers =
-        affected.stream().map(SchemaVersion::getVersion).collect(Collectors.toSet());
-    for (SchemaVersion other :
-        schemas.list(ListSchemasRequest.newBuilder().setIncludeDeleted(permanent).build())) {
-      boolean isAffected =
-          other.getSubject().equals(subject) && numbers.contains(other.getVersion());
-      if (!isAffected
-          && other.getSchema().getReferencesList().stream()
-              .anyMatch(
-                  one -> one.getSubject().equals(subject) && numbers.contains(one.getVersion()))) {
-        throw refused("is a reference of " + SchemaView.name(other) + "; delete that first");
-      }
-    }
-  }
-
-  private CliException refused(String why) {
-    return new CliException(
-        ExitCode.PRECONDITION,
-        (version == null ? "subject " : "this version of subject ")
-            + SchemaView.quoted(subject)
-            + " "
-            + why);
+  private List<SchemaVersion> versionsOf(SchemaClient schemas, List<Integer> numbers) {
+    ListSchemasRequest all =
+        ListSchemasRequest.newBuilder().setSubject(subject).setIncludeDeleted(true).build();
+    return schemas.list(all).stream().filter(one -> numbers.contains(one.getVersion())).toList();
   }
 }

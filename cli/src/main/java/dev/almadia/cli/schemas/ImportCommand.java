@@ -102,7 +102,7 @@ final class ImportCommand extends ClientCommand {
     }
     try (AlmadiaClient client = global.connect(timeout)) {
       SchemaClient schemas = client.schemas();
-      // A missing right or feature shows before the source is read.
+      // A missing right shows before the source is read.
       var _ =
           schemas.importSchemas(ImportSchemasRequest.newBuilder().setValidateOnly(true).build());
       ImportFindings findings = new ImportFindings();
@@ -112,11 +112,9 @@ final class ImportCommand extends ClientCommand {
         content = source.read(progress::update);
       }
       SubjectConfig here = schemas.config("").getEffective();
-      List<SubjectConfig> configs =
-          content.configs().stream().map(config -> fitted(config, here, findings)).toList();
-      content =
-          new SourceRegistry.Content(
-              content.versions(), configs, content.maxId(), content.leftOut());
+      content.configs().stream()
+          .filter(config -> config.getSubject().isEmpty())
+          .forEach(config -> warnOfGlobalChanges(here, config, findings));
       ImportPlan plan = new ImportPlan(content, reusesDeletedIds, findings);
       ImportRun run = new ImportRun(schemas, plan, findings);
       try (Progress progress = progress("check", plan.versions().size(), run::checked)) {
@@ -143,21 +141,16 @@ final class ImportCommand extends ClientCommand {
         new Progress.Work(task, total > 0 ? total : -1, "versions", done, () -> ""));
   }
 
-  /** Leaves out what an older broker lacks. A global change also concerns the subjects here. */
-  private static SubjectConfig fitted(
-      SubjectConfig config, SubjectConfig here, ImportFindings findings) {
-    SubjectConfig.Builder kept = config.toBuilder();
+  /** A change of a global setting also affects the subjects that are here already. */
+  private static void warnOfGlobalChanges(
+      SubjectConfig here, SubjectConfig imported, ImportFindings findings) {
     for (SubjectSetting setting : SubjectSetting.OF_CONFIG) {
       String from = setting.wordIn(here);
-      String to = setting.wordIn(config);
-      if (setting.isIn(config) && !setting.isIn(here)) {
-        kept.clearField(setting.field());
-        findings.warn(setting + " is not copied; upgrade the brokers, and repeat the import");
-      } else if (setting.isIn(config) && config.getSubject().isEmpty() && !from.equals(to)) {
+      String to = setting.wordIn(imported);
+      if (setting.isIn(imported) && !from.equals(to)) {
         findings.warn("the import changes the global " + setting + " from " + from + " to " + to);
       }
     }
-    return kept.build();
   }
 
   private CliException refuse(List<String> conflicts) {

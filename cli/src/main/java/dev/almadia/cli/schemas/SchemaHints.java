@@ -7,7 +7,6 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.codec.text.Suggestions;
-import dev.almadia.v1.DeleteSchemaRequest;
 import dev.almadia.v1.EncodeResponse;
 import dev.almadia.v1.ListSchemasRequest;
 import dev.almadia.v1.SchemaCheck;
@@ -141,15 +140,6 @@ public final class SchemaHints {
     }
   }
 
-  /** Says and returns the warnings that a delete would get. */
-  List<String> warnOfDelete(DeleteSchemaRequest request) {
-    List<String> warnings =
-        lookUp(() -> List.copyOf(client.schemas().previewDelete(request).getWarningsList()))
-            .orElse(List.of());
-    warnings.forEach(this::warn);
-    return warnings;
-  }
-
   /** Warns if the subject has the name of a topic that does not use it. */
   void warnIfTopic(String subject) {
     if (subject.endsWith("-value") || subject.endsWith("-key")) {
@@ -210,7 +200,7 @@ public final class SchemaHints {
     try {
       return hasGivenUp ? Optional.empty() : Optional.of(call.get());
     } catch (AlmadiaException e) {
-      // The user may lack the right, or the broker may have no registry.
+      // The user may lack the right.
       hasGivenUp = Errors.isUnavailable(e);
       return Optional.empty();
     }

@@ -197,7 +197,6 @@ public final class RepairCommand extends ConsoleCommand {
       notes.add(
           "a replica that waits is rebuilt if the others have a majority without it; otherwise, as with two replicas, confirm the loss after the start, with the unsafe-recover command that 'almadia cluster health' names");
     }
-    notes.add("versions up to 0.3.0 cannot open a repaired directory");
     return notes;
   }
 

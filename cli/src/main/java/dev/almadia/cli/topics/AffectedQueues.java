@@ -5,7 +5,6 @@ import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.QueueGroup;
-import io.grpc.Status;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -21,10 +20,8 @@ final class AffectedQueues {
     try {
       groups = admin.queues().list("", false);
     } catch (AlmadiaException e) {
-      // Brokers before 0.3.0 have no queues. The deletion needs no right to list them.
-      return e.code() == Status.Code.UNIMPLEMENTED
-          ? ""
-          : "\nIts queue groups are unknown: " + e.getMessage();
+      // The deletion needs no right to list them.
+      return "\nIts queue groups are unknown: " + e.getMessage();
     }
     return line(
             "Queue groups that lose their progress and unfinished jobs in it",

@@ -64,13 +64,13 @@ final class DefaultsCommand extends AdminCommand {
       description = "Only check and print the result, change nothing")
   private boolean validateOnly;
 
-  /** The cluster's defaults. Brokers up to 0.5.0 have none. */
+  /** The cluster's defaults, or none if the caller may not read them. */
   static TopicDefaults readOrNone(Admin admin) {
     try {
       return admin.topicDefaults();
     } catch (AlmadiaException e) {
       // A caller who may only create topics still gets their defaults from the brokers.
-      if (e.code() != Status.Code.UNIMPLEMENTED && e.code() != Status.Code.PERMISSION_DENIED) {
+      if (e.code() != Status.Code.PERMISSION_DENIED) {
         throw e;
       }
       return TopicDefaults.getDefaultInstance();

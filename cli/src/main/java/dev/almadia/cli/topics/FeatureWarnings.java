@@ -86,7 +86,7 @@ public final class FeatureWarnings {
     try {
       found = warnings.get();
     } catch (AlmadiaException e) {
-      // The user may lack the right, and brokers before 0.3.0 have no queues.
+      // The user may lack the right.
       return;
     }
     say(found, console);

@@ -176,15 +176,15 @@ final class PartitionGrowth {
   }
 
   private List<String> queues() {
-    return admin.serverInfo().getFeaturesList().contains("queues")
-        ? admin.queues().list(before.getTopic(), false).stream().map(QueueGroup::getGroup).toList()
-        : List.of();
+    return admin.queues().list(before.getTopic(), false).stream()
+        .map(QueueGroup::getGroup)
+        .toList();
   }
 
   /** The queue groups that have unfinished records below these ends, or may have. */
   private List<String> unfinished(List<String> groups, List<ResolvedOffset> ends) {
     Map<Integer, Long> endOffsets = new HashMap<>();
-    ends.forEach(end -> endOffsets.put(end.getPartition(), logEnd(end)));
+    ends.forEach(end -> endOffsets.put(end.getPartition(), end.getLogEndOffset()));
     Predicate<QueuePartition> isBehind =
         one -> isBehind(one, endOffsets.getOrDefault(one.getPartition(), 0L));
     return groups.stream()
@@ -203,13 +203,7 @@ final class PartitionGrowth {
         || (queue.getStats().getBacklog() > 0 && queue.getOldestOffset() < endOffset);
   }
 
-  /**
-   * The latest offset stops at an open Kafka transaction. Brokers before 0.3.0 give only that one.
-   */
-  static long logEnd(ResolvedOffset latest) {
-    return Math.max(latest.getOffset(), latest.getLogEndOffset());
-  }
-
+  /** Callers take the end of the log, because the latest offset stops at an open transaction. */
   private List<ResolvedOffset> ends() {
     return admin.resolveOffsets(
         before.getTopic(),
@@ -228,8 +222,8 @@ final class PartitionGrowth {
       for (ResolvedOffset end : ends) {
         long next =
             Math.max(end.getLogStartOffset(), committed.getOrDefault(end.getPartition(), 0L));
-        if (next < logEnd(end)) {
-          unread.merge(group, logEnd(end) - next, Long::sum);
+        if (next < end.getLogEndOffset()) {
+          unread.merge(group, end.getLogEndOffset() - next, Long::sum);
         }
       }
     }

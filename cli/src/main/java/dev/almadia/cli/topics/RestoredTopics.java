@@ -56,15 +56,6 @@ public final class RestoredTopics {
     }
   }
 
-  /** A broker before 0.4.0 ignores some options, and its dry run then names no history. */
-  public static void checkUnderstood(int answeredHistory, String options) {
-    if (answeredHistory == 0) {
-      throw new CliException(
-          ExitCode.PRECONDITION,
-          options + " needs brokers of version 0.4.0; see 'almadia cluster upgrade'");
-    }
-  }
-
   /** Names the histories if there are several. */
   public static void sayHistories(int chosen, List<StoreHistory> histories, Console console) {
     if (histories.size() > 1) {

@@ -81,14 +81,7 @@ final class TopicStatsView {
       ListTopicsResponse.Builder line = ListTopicsResponse.newBuilder().addTopics(topic);
       TopicStats stats = listed.getStatsMap().get(topic.getTopic());
       if (stats == null) {
-        table.row(
-            topic.getTopic(),
-            topic.getPartitions(),
-            "-",
-            "-",
-            "-",
-            "-",
-            "the broker is too old to report");
+        table.row(topic.getTopic(), topic.getPartitions(), "-", "-", "-", "-", "not reported");
       } else {
         line.putStats(topic.getTopic(), stats);
         table.row(

@@ -248,19 +248,12 @@ public final class TopicsCommand {
       if (request.getRestoreFrom().isEmpty()) {
         throw CliException.usage("--restore-from needs the name of a topic");
       }
-      boolean isChosen = request.getRestoreHistory() > 1;
-      boolean mayPause = !validateOnly && RestoredTopics.isWatched(console);
-      if (isChosen || mayPause) {
+      if (!validateOnly && RestoredTopics.isWatched(console)) {
         RestoredTopic planned =
-            send(admin, request.toBuilder().setValidateOnly(true).build()).getRestored();
-        if (isChosen) {
-          RestoredTopics.checkUnderstood(planned.getHistory(), "--history");
-        }
-        if (mayPause) {
-          RestoredTopics.pauseForRetention(List.of(planned), console);
-        }
+            admin.restoreTopic(request.toBuilder().setValidateOnly(true).build()).getRestored();
+        RestoredTopics.pauseForRetention(List.of(planned), console);
       }
-      CreateTopicResponse response = send(admin, request);
+      CreateTopicResponse response = admin.restoreTopic(request);
       RestoredTopic restored = response.getRestored();
       output().one(response, RestoredTopics.table(List.of(restored)));
       console.say(
@@ -269,15 +262,6 @@ public final class TopicsCommand {
               : "created; next: almadia consume " + topic + " --offset start --until-end");
       RestoredTopics.sayHistories(restored.getHistory(), restored.getHistoriesList(), console);
       return RestoredTopics.finish(List.of(restored), !validateOnly, console);
-    }
-
-    private static CreateTopicResponse send(Admin admin, CreateTopicRequest request) {
-      try {
-        return admin.restoreTopic(request);
-      } catch (IllegalStateException e) {
-        throw new CliException(
-            ExitCode.PRECONDITION, e.getMessage() + "; see 'almadia cluster upgrade'");
-      }
     }
   }
 
@@ -340,7 +324,7 @@ public final class TopicsCommand {
       return ExitCode.OK;
     }
 
-    /** A cluster below feature level 5 names no sources. */
+    /** A topic that was stored without its sources has none to show. */
     private static String sourceOf(String name, Topic topic) {
       if (!topic.hasSources()) {
         return "";
@@ -351,7 +335,7 @@ public final class TopicsCommand {
       return topic.getSources().getOwnList().contains(name) ? "topic" : "built-in";
     }
 
-    /** An older broker has no queues, and a caller may lack the right to see groups. */
+    /** A caller may lack the right to see groups. */
     private void describeQueues(Admin admin, Table table) {
       try {
         List<String> groups =
@@ -360,7 +344,7 @@ public final class TopicsCommand {
           table.row("queue groups", Errors.oneLine(String.join(", ", groups)), "");
         }
       } catch (AlmadiaException e) {
-        if (e.code() != Status.Code.UNIMPLEMENTED && e.code() != Status.Code.PERMISSION_DENIED) {
+        if (e.code() != Status.Code.PERMISSION_DENIED) {
           throw e;
         }
       }

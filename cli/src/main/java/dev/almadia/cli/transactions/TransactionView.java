@@ -17,9 +17,6 @@ import java.util.Set;
 
 /** Formats transactions for people. */
 public final class TransactionView {
-  /** The feature in a broker's server info, once its cluster has transactions. */
-  public static final String FEATURE = "transactions";
-
   private TransactionView() {}
 
   static Table list(List<TransactionInfo> transactions) {

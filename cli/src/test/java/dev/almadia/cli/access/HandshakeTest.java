@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.almadia.cli.certs.CertificateAuthority;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
+import dev.almadia.cli.testing.FakeMembership;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ClientOptions;
 import dev.almadia.codec.tls.Pem;
@@ -186,6 +187,7 @@ class HandshakeTest {
         WhoAmIResponse.newBuilder().setPrincipal("server " + servers.size()).build();
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, 0), credentials)
+            .addService(new FakeMembership())
             .addService(
                 new AccessServiceGrpc.AccessServiceImplBase() {
                   @Override

@@ -133,11 +133,11 @@ class ClusterUpgradeCommandTest {
   }
 
   @Test
-  void theStatusNamesTheGuaranteesThatWait() {
-    membership.upgrade =
-        underWay(List.of()).toBuilder().setFeatureLevel(2).setAvailableLevel(3).build();
+  void olderBrokersStillShowTheirClusterAndOtherCommandsFailInOneLine() {
+    cluster.isTooOld = true;
 
-    assertThat(cli.run("cluster upgrade status").succeeds().err())
-        .contains("backups lack queue groups");
+    assertThat(cli.run("cluster info").succeeds().out()).contains("not counted until");
+    cli.run("topics list")
+        .refuses(ExitCode.PRECONDITION, "upgrade the brokers first", "reason=VERSION_TOO_OLD");
   }
 }

@@ -54,7 +54,6 @@ class DoctorCommandTest {
   private Balancing balancing = Balancing.newBuilder().setLeaderBalancing(true).build();
   private List<Operation> running = List.of();
   private Optional<HealthFacts.Unfinished> transactions = Optional.empty();
-  private boolean isOlderBroker;
   private FakeCluster cluster;
   private Cli cli;
 
@@ -85,7 +84,7 @@ class DoctorCommandTest {
 
   /** A broker that answers, sees all as they are, and whose clock is ahead of ours. */
   private void probe(int id, long aheadMs) {
-    probes.put(id, new Probe(brokers.get(id), info(id), List.of(), "", 0, 0));
+    probes.put(id, new Probe(brokers.get(id), info(id), List.of(), ""));
     readings.put(id, new BrokerReading(GetBrokerStatusResponse.getDefaultInstance(), aheadMs, 5));
   }
 
@@ -98,7 +97,7 @@ class DoctorCommandTest {
   }
 
   private void silent(int id) {
-    probes.put(id, new Probe(brokers.get(id), null, List.of(), "no broker answers", 0, 0));
+    probes.put(id, new Probe(brokers.get(id), null, List.of(), "no broker answers"));
   }
 
   private DoctorReport examine() {
@@ -119,10 +118,8 @@ class DoctorCommandTest {
   }
 
   private GetClusterHealthResponse judged(GetClusterHealthResponse health) {
-    return isOlderBroker
-        ? health
-        : WarningRules.apply(
-            new HealthFacts(described(), health, readings, balancing, running, transactions));
+    return WarningRules.apply(
+        new HealthFacts(described(), health, readings, balancing, running, transactions));
   }
 
   private List<String> found() {
@@ -160,11 +157,10 @@ class DoctorCommandTest {
 
   @Test
   void anotherBrokerOrClusterAtAnAddressIsFound() {
-    probes.put(2, new Probe(brokers.get(2), info(3), List.of(), "", 0, 0));
+    probes.put(2, new Probe(brokers.get(2), info(3), List.of(), ""));
     probes.put(
         3,
-        new Probe(
-            brokers.get(3), info(3).toBuilder().setClusterId("c-2").build(), List.of(), "", 0, 0));
+        new Probe(brokers.get(3), info(3).toBuilder().setClusterId("c-2").build(), List.of(), ""));
     assertThat(found())
         .containsExactly("WRONG_BROKER_AT_ADDRESS brokers/2", "WRONG_BROKER_AT_ADDRESS brokers/3");
   }
@@ -172,7 +168,7 @@ class DoctorCommandTest {
   @Test
   void aWayThatIsCutBetweenTwoBrokersThatRunIsFound() {
     Broker unseen = brokers.get(3).toBuilder().setReachable(false).build();
-    probes.put(1, new Probe(brokers.get(1), info(1), List.of(unseen), "", 0, 0));
+    probes.put(1, new Probe(brokers.get(1), info(1), List.of(unseen), ""));
     assertThat(found()).containsExactly("BROKER_LINK_DOWN brokers/1");
     silent(3);
     assertThat(found()).doesNotContain("BROKER_LINK_DOWN brokers/1");
@@ -263,28 +259,6 @@ class DoctorCommandTest {
         .isEqualTo(
             "decommission brokers/2 waits: NOT_ENOUGH_BROKERS topics/orders/partitions/1: no other"
                 + " broker");
-  }
-
-  @Test
-  void whatAnOlderBrokerDoesNotTellIsSkippedAndNotFound() {
-    isOlderBroker = true;
-
-    DoctorReport report = examine();
-    assertThat(report.findings()).isEmpty();
-    assertThat(report.checks())
-        .contains(
-            new DoctorReport.Check("leaders", "skipped", "not reported by the cluster"),
-            new DoctorReport.Check("operations", "skipped", "not reported by the cluster"));
-  }
-
-  @Test
-  void theCommandRunsTheChecksThatAReleasedBrokerLacks() {
-    isOlderBroker = true;
-    cluster.membership.brokers.compute(
-        1, (id, broker) -> broker.toBuilder().setFreeBytes(9L << 30).build());
-    Cli.Run run = cli.run("doctor");
-    assertThat(run.out()).contains("DISK_NEARLY_FULL");
-    assertThat(run.exitCode()).isEqualTo(10);
   }
 
   @Test
@@ -447,7 +421,7 @@ class DoctorCommandTest {
     readings.put(1, new BrokerReading(status, 0, 0));
     assertThat(found()).containsExactly("BROKER_LINK_DOWN brokers/1");
     Broker unseen = brokers.get(3).toBuilder().setReachable(false).build();
-    probes.put(1, new Probe(brokers.get(1), info(1), List.of(unseen), "", 0, 0));
+    probes.put(1, new Probe(brokers.get(1), info(1), List.of(unseen), ""));
     assertThat(found()).containsExactly("BROKER_LINK_DOWN brokers/1");
   }
 

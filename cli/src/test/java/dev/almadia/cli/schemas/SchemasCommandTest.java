@@ -8,7 +8,6 @@ import com.google.common.io.MoreFiles;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
-import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.v1.GetSchemaRequest;
 import java.io.IOException;
@@ -107,7 +106,7 @@ class SchemasCommandTest {
     run("schemas register bad none.avsc --reference a=b")
         .refuses(ExitCode.USAGE, "NAME=SUBJECT:VERSION");
     Path latin = Files.writeString(folder.resolve("a.proto"), PROTO, StandardCharsets.ISO_8859_1);
-    run("schemas register bad " + latin).refuses(ExitCode.USAGE, "line 2 of", "not UTF-8");
+    run("schemas register bad " + latin).refuses(ExitCode.USAGE, "line 2 of", "not text in UTF-8");
     run("schemas get bad").refuses(ExitCode.NOT_FOUND, "reason=SUBJECT_NOT_FOUND");
     run("schemas describe bad").refuses(ExitCode.NOT_FOUND, "reason=SUBJECT_NOT_FOUND");
     run("schemas get --id 999999").refuses(ExitCode.NOT_FOUND, "reason=SCHEMA_NOT_FOUND");
@@ -202,10 +201,10 @@ class SchemasCommandTest {
         .succeeds();
     assertThat(run("schemas get user").err()).contains("--reference 'Gone=gone:1'");
     run("schemas delete gone").refuses(ExitCode.USAGE, "needs --yes");
-    run("schemas delete gone --dry-run").refuses(ExitCode.PRECONDITION, "'user' version 1");
+    run("schemas delete gone --dry-run").refuses(ExitCode.PRECONDITION, "refers to subject 'gone'");
     run("schemas delete gone --yes").refuses(ExitCode.PRECONDITION, "reason=SCHEMA_CHANGE_REFUSED");
     run("schemas delete user --permanent --dry-run")
-        .refuses(ExitCode.PRECONDITION, "soft delete first");
+        .refuses(ExitCode.PRECONDITION, "needs a soft delete");
     run("schemas delete user --version latest --yes").succeeds();
     run("schemas delete user --permanent --yes").succeeds();
 
@@ -223,24 +222,6 @@ class SchemasCommandTest {
     assertThat(run("schemas delete gone --permanent --yes -o jsonl").succeeds().out())
         .matches("\\{\"versions\":\\[1],\"warnings\":\\[\"a topic may still hold [^\"]*\"]}\n");
     run("schemas get --id " + id).refuses(ExitCode.NOT_FOUND, "reason=SCHEMA_NOT_FOUND");
-  }
-
-  @Test
-  void aBrokerWithoutARegistrySaysWhichVersionHasOne() throws IOException {
-    try (FakeCluster old = new FakeCluster()) {
-      Cli cli = new Cli(old);
-      cli.run("topics create t").succeeds();
-      assertThat(cli.run("topics create c --config schema.value=id").succeeds().err())
-          .doesNotContain("warning");
-      for (String line :
-          List.of(
-              "schemas list",
-              "schemas delete s --yes",
-              "produce t --encode",
-              "consume t --decode")) {
-        cli.run(line).refuses(ExitCode.FAILED, "needs version 0.4.0", "reason=FEATURE_NOT_ENABLED");
-      }
-    }
   }
 
   @Test

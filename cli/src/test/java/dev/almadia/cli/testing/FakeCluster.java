@@ -59,6 +59,9 @@ public final class FakeCluster implements AutoCloseable {
   public final Map<String, Partition> shownPartitions = new TreeMap<>();
   public volatile boolean equal = true;
 
+  /** Makes ListTopics fail as the client makes it fail with brokers of an older release. */
+  public volatile boolean isTooOld;
+
   /** What new limits of retention would remove. */
   public volatile RetentionImpact impact = RetentionImpact.getDefaultInstance();
 
@@ -188,6 +191,11 @@ public final class FakeCluster implements AutoCloseable {
 
     @Override
     public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> out) {
+      if (isTooOld) {
+        out.onError(
+            error(ErrorReason.ERROR_REASON_VERSION_TOO_OLD, "upgrade the brokers first", Map.of()));
+        return;
+      }
       // One a page, so that reading on is tried.
       ListTopicsResponse.Builder page = ListTopicsResponse.newBuilder();
       topics.values().stream()

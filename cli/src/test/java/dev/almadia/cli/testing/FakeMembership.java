@@ -2,6 +2,7 @@
 package dev.almadia.cli.testing;
 
 import com.google.protobuf.Message;
+import dev.almadia.cli.help.VersionCommand;
 import dev.almadia.cli.operations.OperationView;
 import dev.almadia.v1.Balancing;
 import dev.almadia.v1.Broker;
@@ -93,10 +94,13 @@ public final class FakeMembership extends ClusterServiceGrpc.ClusterServiceImplB
   public volatile GiveUpBatchesResponse losses = GiveUpBatchesResponse.getDefaultInstance();
 
   public volatile GetServerInfoResponse info =
-      GetServerInfoResponse.newBuilder().setBrokerId(1).setVersion("1.0").build();
+      GetServerInfoResponse.newBuilder()
+          .setBrokerId(1)
+          .setVersion(VersionCommand.version())
+          .build();
   volatile Supplier<Long> clock = System::currentTimeMillis;
 
-  FakeMembership() {
+  public FakeMembership() {
     for (int id = 1; id <= 3; id++) {
       brokers.put(id, broker(id).build());
     }

@@ -37,14 +37,10 @@ import dev.almadia.v1.TopicPartition;
 import dev.almadia.v1.TransactionServiceGrpc;
 import dev.almadia.v1.WriteOutcome;
 import io.grpc.ManagedChannel;
-import java.io.IOException;
 import java.net.URI;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -413,155 +409,6 @@ class TopicGrowthTest {
 
       assertThat(lines.filter(line -> line.contains("early0") || line.contains("late0")).limit(2))
           .hasSize(2);
-    }
-  }
-
-  /** It opens its first stream after the growth, and keeps the count that it started with. */
-  @Test
-  void theReleasedClientGoesOnWriting() throws Exception {
-    create("old");
-    try (ReleasedClient old = new ReleasedClient()) {
-      for (int count = 2; count <= 3; count++) {
-        try (AutoCloseable producer = old.producer("old", old.options())) {
-          call(producer, "positions");
-          grow("old", count + 1);
-          sendReleased(producer, "round" + count);
-        }
-      }
-    }
-
-    assertThat(stored("old")).isEqualTo(2 * KEYS);
-    assertThat(ends("old").indexOf(0L)).isEqualTo(3);
-  }
-
-  /** Its {@code produce --resume} hashes keys among the positions. */
-  @Test
-  void aNamedProducerOfTheReleasedClientKeepsItsFirstPartitions() throws Exception {
-    create("old-named");
-    try (ReleasedClient old = new ReleasedClient()) {
-      for (int count = 2; count <= 3; count++) {
-        grow("old-named", count);
-        try (AutoCloseable producer =
-            old.producer("old-named", call(old.options(), "withProducerId", "day"))) {
-          assertThat((List<?>) call(producer, "positions")).hasSize(2);
-          sendReleased(producer, "round" + count);
-        }
-      }
-    }
-
-    assertThat(stored("old-named")).isEqualTo(2 * KEYS);
-  }
-
-  @Test
-  void aDirectProducerOfTheReleasedClientFindsItsRecordIds() throws Exception {
-    create("old-direct");
-    client.produce(batch("old-direct", "a").build());
-    grow("old-direct", 3);
-    try (ReleasedClient old = new ReleasedClient();
-        AutoCloseable producer =
-            old.producer(
-                "old-direct",
-                call(call(old.options(), "withoutIdempotence"), "withDirect", true))) {
-      // It names partitions once its stream is open, and then moves to the leaders.
-      for (int round = 0; round < 3; round++) {
-        sendReleased(producer, "a");
-      }
-    }
-
-    assertThat(stored("old-direct")).isEqualTo(KEYS);
-  }
-
-  @Test
-  void idempotentProducersOfReleasedClientsGetThePlacesOfTheirOriginals() throws Exception {
-    create("old-ids");
-    List<String> places;
-    try (Producer producer = client.producer("old-ids", ProducerOptions.defaults())) {
-      places =
-          send(producer, "a").stream().map(one -> one.partition() + "/" + one.offset()).toList();
-    }
-    int count = 2;
-    for (String version : List.of("0.1.0", "0.2.0", "0.3.0")) {
-      try (ReleasedClient old = new ReleasedClient(version);
-          AutoCloseable producer = old.producer("old-ids", old.options())) {
-        assertThat(sendReleased(producer, "a")).as(version).isEqualTo(places);
-        assertThat(sendReleased(producer, version))
-            .isEqualTo(sendReleased(producer, version))
-            .doesNotHaveDuplicates();
-      }
-      grow("old-ids", ++count);
-    }
-
-    assertThat(stored("old-ids")).isEqualTo(4 * KEYS);
-  }
-
-  /** Returns "partition/offset" of each record. */
-  private static List<String> sendReleased(Object producer, String prefix) throws Exception {
-    List<CompletableFuture<?>> sent = new ArrayList<>();
-    for (Record record : records(prefix)) {
-      sent.add((CompletableFuture<?>) call(producer, "send", record));
-    }
-    List<String> places = new ArrayList<>();
-    for (CompletableFuture<?> one : sent) {
-      places.add(call(one.join(), "partition") + "/" + call(one.join(), "offset"));
-    }
-    return places;
-  }
-
-  /** Calls a method of an object, or a static one of a class. */
-  private static Object call(Object target, String method, Object... arguments) throws Exception {
-    Class<?>[] types =
-        Stream.of(arguments)
-            .map(one -> one instanceof Boolean ? boolean.class : one.getClass())
-            .toArray(Class<?>[]::new);
-    return (target instanceof Class<?> type ? type : target.getClass())
-        .getMethod(method, types)
-        .invoke(target, arguments);
-  }
-
-  /** Prefers the classes of the released jar. */
-  private static final class ReleasedClient extends URLClassLoader {
-    private final AutoCloseable connected;
-
-    ReleasedClient() throws Exception {
-      this("0.1.0");
-    }
-
-    ReleasedClient(String version) throws Exception {
-      super(
-          new URL[] {Path.of("..", "testing", "compat", version, "client.jar").toUri().toURL()},
-          TopicGrowthTest.class.getClassLoader());
-      connected =
-          (AutoCloseable)
-              call(loadClass(AlmadiaClient.class.getName()), "connect", CLUSTER.servers());
-    }
-
-    Object options() throws Exception {
-      return call(loadClass(ProducerOptions.class.getName()), "defaults");
-    }
-
-    AutoCloseable producer(String topic, Object options) throws Exception {
-      return (AutoCloseable) call(connected, "producer", topic, options);
-    }
-
-    @Override
-    public void close() throws IOException {
-      try {
-        connected.close();
-      } catch (Exception e) {
-        throw new IOException(e);
-      } finally {
-        super.close();
-      }
-    }
-
-    @Override
-    protected synchronized Class<?> loadClass(String name, boolean resolve)
-        throws ClassNotFoundException {
-      if (!name.startsWith("dev.almadia.client.")) {
-        return super.loadClass(name, resolve);
-      }
-      Class<?> loaded = findLoadedClass(name);
-      return loaded == null ? findClass(name) : loaded;
     }
   }
 }

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
-import dev.almadia.cli.testing.FakeCluster;
 import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
@@ -199,15 +198,6 @@ class TransactionsCommandTest {
   void refusesAMalformedIdAndAnUnknownTopic() {
     run("transactions describe 12ab").refuses(ExitCode.USAGE, "32 hexadecimal digits");
     run("transactions list nowhere").refuses(ExitCode.NOT_FOUND, "nowhere");
-  }
-
-  @Test
-  void explainsThatAnOldBrokerHasNoTransactions() throws Exception {
-    try (FakeCluster old = new FakeCluster()) {
-      new Cli(old)
-          .run("transactions list")
-          .refuses(ExitCode.FAILED, "0.2.0", "FEATURE_NOT_ENABLED");
-    }
   }
 
   @Test

@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * Says where a change of a topic limits the guarantee of another feature. Brokers return these
- * warnings. The command line finds them itself, because older brokers return none.
+ * warnings. The command line picks those that it shows.
  *
  * @param topic the topic after the change
  * @param paths the paths of the update's mask
@@ -19,7 +19,7 @@ import java.util.List;
 public record TopicWarnings(Topic topic, List<String> paths) {
   public static final String RESTORED_TRANSACTIONS =
       "a restored partition ends at its own last upload, so a transaction may come back in part";
-  public static final String PROMOTED_RESENDS =
+  private static final String PROMOTED_RESENDS =
       "a mirror copies no sequences or record ids, so a resend across the move is stored again,"
           + " and 'produce --resume' starts over";
 
