@@ -151,12 +151,10 @@ class ProduceFilesTest {
   }
 
   @Test
-  void onlyBinaryInputGetsAHintBeforeItIsSplit() {
-    assertThat(run("\n\1a\20\r", "produce", "t").succeeds().err().lines())
-        .first()
-        .asString()
-        .contains("--whole");
-    run("PK\3\4", "produce", "t").refuses(ExitCode.FAILED, "--whole");
+  void inputThatIsNotTextIsRefusedWithTheFileAndTheRemedies() throws Exception {
+    Path file = Files.write(folder.resolve("one.gz"), HexFormat.of().parseHex("1f8b0800"));
+    run("", "produce", "t", "--file", file.toString())
+        .refuses(ExitCode.FAILED, "line 1", "one.gz", "unpack or convert", "--whole");
     assertThat(run("k\1\33[1mé\t\r\n", "produce", "t", "--key-separator", "\1").succeeds().err())
         .doesNotContain("--whole");
   }
