@@ -46,7 +46,7 @@ class Client:
         self.url = f"http://127.0.0.1:{cluster.http[broker]}"
 
     def metrics(self) -> str:
-        with urllib.request.urlopen(f"{self.url}/metrics?legacy=false", timeout=30) as answer:
+        with urllib.request.urlopen(f"{self.url}/metrics", timeout=30) as answer:
             return answer.read().decode()
 
     def call(self, method: str, **fields: object) -> Any:

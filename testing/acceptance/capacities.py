@@ -23,9 +23,8 @@ from memory_use import describe_bounds, live_heap_mib
 from team_clients import field
 from team_loads import FETCH, PRODUCE, SUBSCRIBE, encoded
 
-HEAPS = {"0.4.0": "1g", "0.5.0": "3g"}
 COORDINATORS = 16
-# 0.5.0 states what a whole limit holds, and that one principal gets this part of it.
+# The manual states what a whole limit holds, and that one principal gets this part of it.
 SHARE = 7 / 8
 THREADS = 16
 PROGRESS_SECONDS = 15
@@ -308,7 +307,7 @@ def fetch_sessions(broker: Broker, count: int) -> None:
 @dataclasses.dataclass(frozen=True)
 class Capacity:
     name: str
-    release: str
+    heap: str
     figure: int
     unit: str
     reach: Callable[[Broker, int], None]
@@ -317,34 +316,34 @@ class Capacity:
 
 
 CAPACITIES = (
-    Capacity("groups", "0.4.0", 10_000, "groups of 16 offsets on each coordinator", groups),
-    Capacity("members", "0.4.0", 1_000, "members of a group", members),
-    Capacity("wide-group", "0.4.0", 20_000, "partitions of a group", wide_group, "max-partitions=21000"),
-    Capacity("partitions", "0.4.0", 10_000, "partitions, all in one Kafka transaction", partitions),
-    Capacity("topics", "0.5.0", 45_000, "topics", topics, "max-partitions=46000"),
-    Capacity("queues", "0.4.0", 10_000, "queue groups", queues),
-    Capacity("producer-names", "0.4.0", 10_000, "names in each of 32 partitions", producer_names),
-    Capacity("kafka-producers", "0.5.0", 250_000, "pairs of Kafka producer and partition", kafka_producers),
-    Capacity("partition-record-ids", "0.4.0", 200_000, "record ids of a partition", record_ids),
-    Capacity("record-ids", "0.5.0", 3_000_000, "record ids", record_ids),
-    Capacity("staged", "0.4.0", 10_000, "open transactions of 5 batches and 10 record ids in a partition", staged),
-    Capacity("open-transactions", "0.5.0", 140_000, "pairs of open transaction and partition", open_transactions),
-    Capacity("kafka-transactions", "0.4.0", 10_000, "open Kafka transactions of a partition", kafka_transactions),
-    Capacity("transactional-ids", "0.4.0", 20_000, "transactional ids on each coordinator", transactional_ids),
-    Capacity("transactional-producers", "0.4.0", 2_000, "producer ids on each coordinator", transactional_producers),
-    Capacity("outcomes", "0.4.0", 200_000, "ended transactions of a coordinator", outcomes),
-    Capacity("partition-jobs", "0.4.0", 100_000, "open jobs of a partition", jobs),
-    Capacity("jobs", "0.5.0", 500_000, "open jobs", jobs),
-    Capacity("schemas", "0.5.0", int(85_000 * SHARE), "small schemas", schemas),
-    Capacity("schema-versions", "0.4.0", 10_000, "versions of a subject", schema_versions),
-    Capacity("waiting-calls", "0.5.0", int(25_000 * SHARE), "waiting calls", waiting_calls),
-    Capacity("subscriptions", "0.5.0", int(55_000 * SHARE), "subscribed partitions", subscriptions),
-    Capacity("fetch-sessions", "0.4.0", 100_000, "partitions in fetch sessions", fetch_sessions),
+    Capacity("groups", "1g", 10_000, "groups of 16 offsets on each coordinator", groups),
+    Capacity("members", "1g", 1_000, "members of a group", members),
+    Capacity("wide-group", "1g", 20_000, "partitions of a group", wide_group, "max-partitions=21000"),
+    Capacity("partitions", "1g", 10_000, "partitions, all in one Kafka transaction", partitions),
+    Capacity("topics", "3g", 45_000, "topics", topics, "max-partitions=46000"),
+    Capacity("queues", "1g", 10_000, "queue groups", queues),
+    Capacity("producer-names", "1g", 10_000, "names in each of 32 partitions", producer_names),
+    Capacity("kafka-producers", "3g", 250_000, "pairs of Kafka producer and partition", kafka_producers),
+    Capacity("partition-record-ids", "1g", 200_000, "record ids of a partition", record_ids),
+    Capacity("record-ids", "3g", 3_000_000, "record ids", record_ids),
+    Capacity("staged", "1g", 10_000, "open transactions of 5 batches and 10 record ids in a partition", staged),
+    Capacity("open-transactions", "3g", 140_000, "pairs of open transaction and partition", open_transactions),
+    Capacity("kafka-transactions", "1g", 10_000, "open Kafka transactions of a partition", kafka_transactions),
+    Capacity("transactional-ids", "1g", 20_000, "transactional ids on each coordinator", transactional_ids),
+    Capacity("transactional-producers", "1g", 2_000, "producer ids on each coordinator", transactional_producers),
+    Capacity("outcomes", "1g", 200_000, "ended transactions of a coordinator", outcomes),
+    Capacity("partition-jobs", "1g", 100_000, "open jobs of a partition", jobs),
+    Capacity("jobs", "3g", 500_000, "open jobs", jobs),
+    Capacity("schemas", "3g", int(85_000 * SHARE), "small schemas", schemas),
+    Capacity("schema-versions", "1g", 10_000, "versions of a subject", schema_versions),
+    Capacity("waiting-calls", "3g", int(25_000 * SHARE), "waiting calls", waiting_calls),
+    Capacity("subscriptions", "3g", int(55_000 * SHARE), "subscribed partitions", subscriptions),
+    Capacity("fetch-sessions", "1g", 100_000, "partitions in fetch sessions", fetch_sessions),
 )
 
 
 def is_reached(outer: Cluster, capacity: Capacity, args: argparse.Namespace) -> bool:
-    count, heap, began = math.ceil(capacity.figure * args.scale), args.heap or HEAPS[capacity.release], time.monotonic()
+    count, heap, began = math.ceil(capacity.figure * args.scale), args.heap or capacity.heap, time.monotonic()
     print(f"  {capacity.name}: {count:,} {capacity.unit}, with a heap of {heap}", flush=True)
     with contextlib.ExitStack() as stack:
         cluster = KafkaCluster(outer.directory / capacity.name, count=1)

@@ -100,6 +100,8 @@ class Cluster:
         # Brokers that run another build than ALMADIA. They count as earlier releases, whose incidents fail nothing.
         self.commands = {}
         self.last_ran_release = {}
+        # The build that cli() and popen() run. Today's needs brokers of its own release, except for the commands of a rolling upgrade.
+        self.client = ALMADIA
         # The incidents that the scenario provokes, each as the words after "incident ID in".
         self.provoked_incidents = set()
         # Brokers that have an environment of their own.
@@ -167,18 +169,6 @@ class Cluster:
     def resume(self, broker):
         self.send(broker, signal.SIGCONT)
 
-    def flip_bits(self, broker, files):
-        """Flips one bit in each of a broker's largest table or payload files, and returns those."""
-        data = self.directory / f"data-{broker}"
-        tables = sorted([*data.glob("store/*.sst"), *data.glob("journal/*.payloads")], key=lambda f: -f.stat().st_size)[:files]
-        for table in tables:
-            with open(table, "r+b") as file:
-                file.seek(table.stat().st_size // 2)
-                byte = file.read(1)[0]
-                file.seek(-1, 1)
-                file.write(bytes([byte ^ 16]))
-        return tables
-
     def stop(self):
         for helper in self.helpers:
             if helper.poll() is None:
@@ -215,7 +205,7 @@ class Cluster:
         reads_logs = args[:2] == ("partitions", "verify")
         patience = () if "--timeout" in args else ("--timeout", f"{timeout if reads_logs else 30}s")
         done = subprocess.run(
-            [*BEHIND, ALMADIA, *args, "--server", server or self.servers(), *patience],
+            [*BEHIND, self.client, *args, "--server", server or self.servers(), *patience],
             stdin=options.pop("stdin", subprocess.DEVNULL), stdout=subprocess.PIPE,
             stderr=subprocess.PIPE, text=True, encoding="utf-8", timeout=timeout, check=False,
             env=options.pop("env", self.environment), **options)
@@ -227,7 +217,7 @@ class Cluster:
         return json.loads(self.cli(*args, "-o", "json", **options).stdout or "null")
 
     def popen(self, *args, server=None, **options):
-        return subprocess.Popen([ALMADIA, *args, "--server", server or self.servers()],
+        return subprocess.Popen([self.client, *args, "--server", server or self.servers()],
                                 stdin=subprocess.DEVNULL, text=True, env=self.environment, **options)
 
     def wait_healthy(self, seconds=60):

@@ -11,7 +11,7 @@ import time
 from typing import Any, Iterable
 
 from certificates import Certificates
-from cluster import ALMADIA, demand, wait_until
+from cluster import demand, wait_until
 from json_api import CALL_SECONDS_MAX, NOT_APPLIED, JsonApi, Refused
 from kafka_cluster import KafkaCluster, demand_same, run_kcat, wait_for
 from kafka_libraries import PROGRAMS, confluent_python
@@ -39,7 +39,6 @@ class SecuredCluster(KafkaCluster):
         for broker in self.ids:
             self.environments[broker]["ALMADIA_CERTS"] = str(self.certificates.directory / f"broker-{broker}")
         self.apis = {broker: JsonApi(self, broker, self.certs) for broker in self.ids}
-        # 0.3.0 refuses the SCRAM login of librdkafka before 2.6.1.
         self.kafka_login = ["security.protocol=sasl_ssl", f"ssl.ca.location={self.certs}/ca.crt", "sasl.mechanism=PLAIN",
                             f"sasl.username={KAFKA_USER}", f"sasl.password={PASSWORD}"]
 
@@ -78,10 +77,6 @@ class FailoverApi(JsonApi):
                 demand(time.monotonic() < end, f"{path}: {problem!r}")
             time.sleep(0.05)
 
-    def await_known(self, topic: str) -> None:
-        """Brokers of 0.3.0 can answer "not found" too early."""
-        wait_until(lambda: not any(self.refusal("TopicService/GetTopic", topic=topic) for _ in self.brokers), f"all know {topic}", 30)
-
 
 class TopicLoad:
     """A topic and its only writer. One thread at a time calls it."""
@@ -90,7 +85,6 @@ class TopicLoad:
         self.cluster, self.topic, self.api = cluster, topic, FailoverApi(cluster)
         self.steps = self.written = 0
         self.api.call("TopicService/CreateTopic", topic={"topic": topic, "partitions": partitions, "config": config})
-        self.api.await_known(topic)
 
     def step(self) -> None:
         """Does a little work, also while a broker is down."""
@@ -212,21 +206,9 @@ class Table(TopicLoad):
         self.write(changes.items())
         self.values |= changes
 
-    def compact(self, partition: int) -> None:
-        """A leader of 0.3.0 may run one pass twice at once, and then fail or answer too early. Only such a leader is asked again."""
-        def is_compacted() -> bool:
-            self.api.refusal("TopicService/CompactPartition", topic=self.topic, partition=partition)
-            keys = [record["key"] for record in self.api.read(self.topic) if record["partition"] == partition]
-            return len(keys) == len(set(keys))
-
-        if self.cluster.commands.get(self.figures("leaderBrokerId")[partition], ALMADIA) == ALMADIA:
-            self.api.call("TopicService/CompactPartition", topic=self.topic, partition=partition)
-        else:
-            wait_until(is_compacted, f"{self.topic}/{partition} is compacted", 30)
-
     def check(self) -> None:
         for partition in PARTITIONS:
-            self.compact(partition)
+            self.api.call("TopicService/CompactPartition", topic=self.topic, partition=partition)
         demand_same(((record["key"], record["value"]) for record in self.api.read(self.topic)), self.values.items(), self.topic)
         for key in "a", "once-0", "once-1":
             found = self.api.call("ConsumerService/GetLatest", topic=self.topic, key=encoded(key))
@@ -354,7 +336,6 @@ class Backup:
     def restore(self, source: str, copy: str, wanted: list[str]) -> None:
         report = self.api.call("TopicService/CreateTopic", topic={"topic": copy}, restoreFrom=source)["restored"]
         demand(not report.keys() & {"incompletePartitions", "rebuiltPartitions", "problems"}, f"the restore of {source}: {report}")
-        self.api.await_known(copy)
         added = json.loads(self.api.send(f"/v1/topics/{copy}/records?key={copy}", b"own"))
         self.copies[copy] = [*wanted, f"{added['partition']} {added['offset']} {copy} own"]
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster of 0.3.0 with its features in use is upgraded, rolled back, and upgraded again. Then the upgrade is finished.
+"""The previous release with its features in use is upgraded, rolled back, and upgraded again. Then the upgrade is finished.
 
 A phase is the restart of one broker under all loads. After it, each load must make progress, and then rests while it is checked.
 Only the steady load and its consumer group never rest.
@@ -11,21 +11,21 @@ import contextlib
 import functools
 import threading
 import time
+import uuid
 from typing import Callable, Iterator
 
 from cluster import ALMADIA, Cluster, Failed, demand, wait_until
 from feature_loads import (KAFKA_USER, PARTITIONS, PASSWORD, TIERED, Backup, FailoverApi, GrowingTopic, IdleTopic, Jobs, KafkaLedger,
-                           Ledger, Rights, SecuredCluster, Table, TopicLoad)
+                           Ledger, Rights, SecuredCluster, Table, TopicLoad, encoded)
 from json_api import JsonApi, Refused, batch_of
 from kafka_cluster import KafkaCluster, demand_same
 from membership import TOPIC
 from mirrors import catch_up
-from releases import RELEASES
+from releases import PREVIOUS
 from secure_upgrade import start_secure_clients
 from tiering import check_logs
 from upgrade import TieredQueue, demand_read
 
-RELEASE = RELEASES["0.3.0"]
 STEADY_RATE = 50
 STEP_PAUSE_SECONDS = 0.5
 # After each restart. Two steps of a ledger include an abort.
@@ -36,6 +36,10 @@ CHECKED = "grown"
 SCHEMA: dict[str, object] = {"subject": f"{CHECKED}-value", "schema": {"type": "SCHEMA_TYPE_JSON", "text": '{"type":"integer"}'}}
 CHECK: dict[str, object] = {"topic": {"topic": CHECKED, "config": {"schemaValue": "SCHEMA_CHECK_PLAIN"}},
                             "updateMask": "config.schemaValue"}
+# This topic has no dedup.window of its own.
+WITH_IDS = "record-ids"
+JOBS = "mail"
+DRY_REDRIVE: dict[str, object] = {"group": JOBS, "all": True, "validateOnly": True}
 
 
 def at_once(*tasks: Callable[[], None]) -> None:
@@ -74,6 +78,7 @@ class Features:
     def __init__(self, cluster: SecuredCluster) -> None:
         self.cluster, api = cluster, cluster.apis[1]
         api.call("TopicService/CreateTopic", topic={"topic": TOPIC, "partitions": len(PARTITIONS)})
+        api.call("TopicService/CreateTopic", topic={"topic": WITH_IDS, "partitions": len(PARTITIONS)})
         api.call("AccessService/SetPassword", name=KAFKA_USER, password=PASSWORD)
         ledgers = ["ledger*"]
         api.call("AccessService/GrantRole", binding={"principal": f"key:{KAFKA_USER}", "role": "ACCESS_ROLE_OWNER",
@@ -81,23 +86,27 @@ class Features:
         self.clients = start_secure_clients(cluster, cluster.certificates, cluster.directory / "token", STEADY_RATE, cluster.commands[1])
         self.got = cluster.directory / "group.txt"
         tiered = [Ledger(cluster, "ledger"), KafkaLedger(cluster, "ledger-kafka"), Table(cluster, "table-tiered", **TIERED)]
-        self.loads = [*tiered, Table(cluster, "table"), GrowingTopic(cluster, CHECKED), Jobs(cluster, "mail")]
+        self.jobs = Jobs(cluster, JOBS)
+        self.loads = [*tiered, Table(cluster, "table"), GrowingTopic(cluster, CHECKED), self.jobs]
         self.backups = {load: Backup(load) for load in tiered}
         # Their transactions stay open while all brokers change their version.
         self.spanning = [Ledger(cluster, "ledger-open"), KafkaLedger(cluster, "ledger-kafka-open")]
         self.idle = IdleTopic(cluster, "idle", IdleTopic.COUNT)
         self.queue = TieredQueue(cluster, cluster.certs)
         self.rights = Rights(cluster, "table", forbidden=TOPIC)
+        api.call("SchemaService/RegisterSchema", **SCHEMA)
+        # A change is sure to be visible only at the broker that has answered it.
+        for each in cluster.apis.values():
+            each.call("TopicService/UpdateTopic", **CHECK)
 
     def restart(self, broker: int, command: str) -> None:
         """The steps of docs/upgrade.md as calls, because each command's JVM takes seconds to start beside the loads."""
         cluster, api = self.cluster, FailoverApi(self.cluster)
-        with self.clients.steady.stopping(broker):
-            drain = cluster.apis[broker].call("ClusterService/DrainBroker", brokerId=broker)["operation"]["name"]
-            wait_until(lambda: cluster.apis[broker].call("ClusterService/GetOperation", name=drain)["state"] == "OPERATION_STATE_DONE",
-                       f"broker {broker} is drained")
-            stopped_ms = time.time() * 1000
-            cluster.terminate(broker)
+        drain = cluster.apis[broker].call("ClusterService/DrainBroker", brokerId=broker)["operation"]["name"]
+        wait_until(lambda: cluster.apis[broker].call("ClusterService/GetOperation", name=drain)["state"] == "OPERATION_STATE_DONE",
+                   f"broker {broker} is drained")
+        stopped_ms = time.time() * 1000
+        cluster.terminate(broker)
         cluster.commands[broker] = command
         cluster.start(broker)
         cluster.wait_ready(broker)
@@ -124,7 +133,7 @@ class Features:
             got = self.got.stat().st_size
         wait_until(lambda: self.got.stat().st_size > got, "the group gets new records of the steady load")
         at_once(*(functools.partial(check, load) for load in (*self.loads, self.idle)),
-                lambda: self.queue.work(name), lambda: self.rights.check(restarted))
+                lambda: self.queue.work(name), lambda: self.rights.check(restarted), lambda: demand_schema_checked(self.cluster))
         self.idle.await_sleep()
         print("    steps:", ", ".join(f"{load.topic} {load.steps - steps}" for load, steps in zip(self.loads, before)), flush=True)
 
@@ -160,40 +169,49 @@ def trim_metadata(cluster: SecuredCluster, topics: list[str]) -> None:
     at_once(*(functools.partial(relabel, topic) for topic in topics))
 
 
-def demand_new_features_refused(cluster: SecuredCluster, source: str) -> None:
-    """Today's brokers name the feature and the next step. Without one, today's command gets the same reason from the release."""
-    upgraded = [broker for broker in cluster.ids if cluster.commands[broker] == ALMADIA]
-    schema = cluster.directory / "number.avsc"
-    schema.write_text('"long"')
-    calls: list[tuple[str, str, dict[str, object], list[str]]] = [
-        ("schemas", "SchemaService/RegisterSchema", SCHEMA, ["schemas", "register", "number", str(schema)]),
-        ("schemas", "TopicService/UpdateTopic", CHECK, ["topics", "alter", CHECKED, "--config", "schema.value=plain", "--yes"]),
-        ("mirrors", "MirrorService/CreateMirror", {"mirror": {"mirror": "early", "bootstrapServers": source}},
-         ["mirrors", "create", "early", "--from", source])]
-    advice = "finish the upgrade" if upgraded == cluster.ids else "must first be upgraded"
-    for feature, method, fields, command in calls:
-        for broker in upgraded:
-            try:
-                raise Failed(f"broker {broker} allows {method} too early: {cluster.apis[broker].call(method, **fields)}")
-            except Refused as refused:
-                demand(refused.reason == "FEATURE_NOT_ENABLED" and feature in str(refused) and advice in str(refused), str(refused))
-        if not upgraded:
-            done = cluster.cli(*command, check=False)
-            demand(done.returncode and "FEATURE_NOT_ENABLED" in done.stderr, f"{' '.join(command)}: exit {done.returncode}: {done.stderr}")
-    if upgraded != cluster.ids:
-        for broker in upgraded:
-            reason = cluster.apis[broker].refusal("TopicService/DiscardOtherHistories")
-            demand(reason == "FEATURE_NOT_ENABLED", f"a discard beside a released broker, at broker {broker}: {reason}")
-
-
-def use_schemas(cluster: SecuredCluster) -> None:
-    """A topic of the release becomes checked while its load writes."""
-    cluster.apis[1].call("SchemaService/RegisterSchema", **SCHEMA)
+def demand_schema_checked(cluster: SecuredCluster) -> None:
     for broker, api in cluster.apis.items():
-        # A change is sure to be visible only at the broker that has answered it.
-        api.call("TopicService/UpdateTopic", **CHECK)
         reason = api.refusal("ProducerService/Produce", topic=CHECKED, partition=0, batch=batch_of(['"text"']))
         demand(reason == "SCHEMA_MISMATCH", f"a record that does not match, at broker {broker}: {reason or 'stored'}")
+
+
+def repeat_record_id(cluster: SecuredCluster) -> set[str]:
+    """Writes a record twice to each partition, each through another broker. Returns the outcomes of the repeats."""
+    outcomes = set()
+    for partition, api in zip(PARTITIONS, cluster.apis.values()):
+        batch = {"records": {"records": [{"value": encoded("twice"), "recordId": encoded(uuid.uuid4().hex)}]}}
+        _, repeat = (api.call("ProducerService/Produce", topic=WITH_IDS, partition=partition, batch=batch) for _ in range(2))
+        outcomes |= {result["outcome"].removeprefix("WRITE_OUTCOME_") for result in repeat["results"]}
+    return outcomes
+
+
+def demand_new_features_wait(cluster: SecuredCluster) -> None:
+    """Today's brokers name the feature and the next step. Without one, today's command says that the brokers are too old."""
+    upgraded = [broker for broker in cluster.ids if cluster.commands[broker] == ALMADIA]
+    advice = "finish the upgrade" if upgraded == cluster.ids else "must first be upgraded"
+    for broker in upgraded:
+        try:
+            answer = cluster.apis[broker].call("QueueService/RedriveDeadLetters", **DRY_REDRIVE)
+            raise Failed(f"broker {broker} allows the dry run of a redrive too early: {answer}")
+        except Refused as refused:
+            demand(refused.reason == "FEATURE_NOT_ENABLED" and "redrive-options" in str(refused) and advice in str(refused), str(refused))
+    if not upgraded:
+        # The release would ignore the option, and redrive. The next check of the jobs would notice that.
+        done = cluster.cli("queues", "redrive", JOBS, "--dry-run", check=False)
+        demand(done.returncode and "VERSION_TOO_OLD" in done.stderr, f"today's redrive: exit {done.returncode}: {done.stderr}")
+    demand((outcomes := repeat_record_id(cluster)) == {"APPLIED"}, f"a repeated record id before the end of the upgrade: {outcomes}")
+
+
+def use_new_features(cluster: SecuredCluster, jobs: Jobs) -> None:
+    """They work on a topic and a queue group of the release. The loads must rest."""
+    demand((outcomes := repeat_record_id(cluster)) == {"DUPLICATE"}, f"a repeated record id after the upgrade: {outcomes}")
+    letters = len(cluster.apis[1].read(jobs.dead_letters))
+    for broker, api in cluster.apis.items():
+        pages = [api.call("QueueService/RedriveDeadLetters", **DRY_REDRIVE)]
+        while token := pages[-1].get("nextPageToken"):
+            pages.append(api.call("QueueService/RedriveDeadLetters", **DRY_REDRIVE, pageToken=token))
+        demand(sum(page.get("left", 0) for page in pages) == letters, f"the dry run for {letters} letters at broker {broker}: {pages}")
+    jobs.check()
 
 
 def use_mirrors(cluster: SecuredCluster, standby: KafkaCluster) -> int:
@@ -229,10 +247,12 @@ def feature_upgrade(place: Cluster, _: argparse.Namespace) -> str:
 
 
 def upgrade_with_features(cluster: SecuredCluster, standby: KafkaCluster) -> str:
-    released = RELEASE.command()
+    released = PREVIOUS.command()
     cluster.commands = dict.fromkeys(cluster.ids, released)
     cluster.launch()
+    cluster.client = released
     features = Features(cluster)
+    cluster.client = ALMADIA
     with features.phase("released"):
         wait_until(features.got.read_bytes, "the steady load runs")
     features.check_stored(ALMADIA)
@@ -243,11 +263,11 @@ def upgrade_with_features(cluster: SecuredCluster, standby: KafkaCluster) -> str
             for broker in cluster.ids:
                 with features.phase(f"{name}-{broker}", broker):
                     features.restart(broker, command)
-                demand_new_features_refused(cluster, standby.bootstrap())
+                demand_new_features_wait(cluster)
         features.check_stored(other)
     with features.open_transactions(), features.phase("finish"):
         cluster.cli("cluster", "upgrade", "finish", "--yes")
-        use_schemas(cluster)
+    use_new_features(cluster, features.jobs)
     features.check_stored(ALMADIA)
     features.queue.finish()
     writes = features.clients.finish()
@@ -255,7 +275,7 @@ def upgrade_with_features(cluster: SecuredCluster, standby: KafkaCluster) -> str
     mirrored = use_mirrors(cluster, standby)
     cluster.wait_healthy()
     check_logs(cluster)
-    return (f"all features passed their checks on {RELEASE.version}, after each of {3 * len(cluster.ids)} restarts, and after finish; "
+    return (f"all features passed their checks on {PREVIOUS.version}, after each of {3 * len(cluster.ids)} restarts, and after finish; "
             f"steps: {', '.join(f'{load.topic} {load.steps}' for load in features.loads)}; {writes} steady writes, none failed; "
-            f"their group got all, {again} of them again; schemas and mirrors were refused until finish; then a topic of the release "
-            f"was checked, and {mirrored} records were mirrored")
+            f"their group got all, {again} of them again; new features waited for finish, and then worked on the release's data; "
+            f"{mirrored} records were mirrored")

@@ -139,7 +139,7 @@ def install(release: Release) -> None:
     outside = [f"kafka-{broker}.example.org:9094" for broker in (1, 2, 3)]
     inside = [f"{pod_name(broker)}.{NAME}-brokers.{DOMAIN}:9093" for broker in (1, 2, 3)]
     release.wait(lambda: release.kafka_addresses(f"{NAME}-kafka-1", 9094) == outside, "outside clients get the outside addresses")
-    release.wait(lambda: release.kafka_addresses(NAME, 9092) == outside, "port 9092 gives the outside addresses, as in 0.5.0")
+    release.wait(lambda: release.kafka_addresses(NAME, 9092) == outside, "port 9092 gives the outside addresses")
     release.wait(lambda: release.kafka_addresses(NAME, 9093) == inside, "inside clients get the names of the pods")
     release.demand_refused("election-timeout-ms", *UPGRADE, "--set", "settings.election-timeout-ms=10", job=f"{NAME}-settings")
 

@@ -36,12 +36,14 @@ class JsonApi:
         """A string in place of the cluster is the URL of a broker."""
         self.url = cluster if isinstance(cluster, str) else f"{'https' if certs else 'http'}://127.0.0.1:{cluster.http[broker]}"
         self.headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {})
+        # How long a request that had no effect is repeated.
+        self.retry_seconds = CALL_SECONDS_MAX
         self.tls = ssl.create_default_context(cafile=certs / "ca.crt") if certs else None
         if certs and self.tls and not token:
             self.tls.load_cert_chain(certs / "tls.crt", certs / "tls.key")
 
     def send(self, path: str, body: bytes | None = None) -> bytes:
-        end = time.monotonic() + CALL_SECONDS_MAX
+        end = time.monotonic() + self.retry_seconds
         while True:
             try:
                 request = urllib.request.Request(self.url + path, body, self.headers)

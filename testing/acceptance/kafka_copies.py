@@ -9,7 +9,7 @@ from cluster import ALMADIA, demand
 from kafka_cluster import KafkaCluster, Program, demand_same, read_topic, run_kcat, wait_for
 from kafka_jars import LOGGER, VERSION, artifact, compiled, jars, java
 from kafka_java import OLDER_VERSION, tool_command
-from releases import RELEASES
+from releases import PREVIOUS
 
 PARTITIONS = 2
 ROUND = 2_000
@@ -101,7 +101,7 @@ def copier(cluster: KafkaCluster, args: argparse.Namespace) -> str:
     end = time.monotonic() + (0 if args.quick else 60 * args.minutes)
     while copy.kills < 2 or time.monotonic() < end:
         copy.kill_in_turn()
-    return copy.verify(ALMADIA, *([] if args.quick else (release.command() for release in RELEASES.values())))
+    return copy.verify(ALMADIA, *([] if args.quick else [PREVIOUS.command()]))
 
 
 def flink_job(cluster: KafkaCluster, class_path: str, naming: str) -> str:

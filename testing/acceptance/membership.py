@@ -8,7 +8,6 @@ import subprocess
 import time
 
 from cluster import ALMADIA, Cluster, Failed, demand, free_ports
-from json_api import JsonApi
 from steady import Steady, longest, show
 
 TOPIC = "orders"
@@ -162,36 +161,6 @@ def wiped_disk(cluster, args):
     size = directory_bytes(cluster.directory / f"data-{lost}") / (1 << 30)
     return (f"broker {lost} came back with an empty disk and was filled by itself in {seconds:.1f} s: {held:.2f} GiB of records, "
             f"{seconds / held:.1f} s per GiB ({size:.2f} GiB on its disk); logs equal")
-
-
-def flipped_bits(cluster, args):
-    # Small memory tables make many files, and merges soon.
-    cluster.flags += ["--set", "memtable-bytes=4MiB"]
-    cluster.start()
-    cluster.wait_ready()
-    make_topic(cluster, 6)
-    told = cluster.json("bench", "produce", "--topic", TOPIC, "--record-bytes", "1000", "--records", "150000", timeout=600)
-    verify_equal(cluster, TOPIC)
-    harmed = 2
-    tables = cluster.flip_bits(harmed, files=4)
-    read = cluster.json("bench", "consume", "--topic", TOPIC, "--from", "start", timeout=300)["records"]
-    demand(read == told["records"], f"{told['records']} records were written, {read} read")
-    started = time.monotonic()
-    # It finds the damage that the reader has not met.
-    verify_equal(cluster, TOPIC)
-    metrics = JsonApi(cluster, harmed).send("/metrics").decode().splitlines()
-    demand(any(line.startswith("almadia_repaired_entries_total") and float(line.split()[-1]) for line in metrics), "no entry was repaired")
-    while cluster.cli("cluster", "health", check=False).returncode != 0:
-        demand(cluster.processes[harmed].poll() is None, f"broker {harmed} has stopped")
-        demand(time.monotonic() < started + 180, "the cluster is not whole again after 180 s")
-        time.sleep(1)
-    whole = time.monotonic() - started
-    # What is written now is merged with the files that were damaged.
-    cluster.json("bench", "produce", "--topic", TOPIC, "--record-bytes", "1000", "--records", "150000", timeout=600)
-    demand(cluster.processes[harmed].poll() is None, f"broker {harmed} has stopped")
-    verify_equal(cluster, TOPIC)
-    return (f"a bit flipped in {len(tables)} files of broker {harmed} while it ran: a reader got all {read:,} records; the broker "
-            f"went on, and all replicas were whole {whole:.0f} s after the damage was known")
 
 
 def wait_reseeded(cluster, broker, started, seconds=600):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real S3 servers on loopback, and a relay in front of one that slows it down or cuts it off."""
+"""Real S3 servers on loopback, and a relay in front of one that slows it down."""
 
 import contextlib
 import json
@@ -100,15 +100,13 @@ class Store:
 
 
 class Relay:
-    """It delays each request, or holds all bytes while it is cut."""
+    """It delays each request."""
 
     def __init__(self, store: Store) -> None:
         self.target = ("127.0.0.1", store.ports[0])
         self.server = socket.create_server(("127.0.0.1", free_ports(1)[0]), backlog=256)
         self.url = f"http://127.0.0.1:{self.server.getsockname()[1]}"
         self.delay_seconds = 0.0
-        self.is_open = threading.Event()
-        self.is_open.set()
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self) -> None:
@@ -126,7 +124,6 @@ class Relay:
         with contextlib.suppress(OSError):
             target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while count := source.recv_into(buffer):
-                self.is_open.wait()
                 if is_request and bytes(buffer[:4]) in (b"GET ", b"PUT ", b"DELE"):
                     time.sleep(self.delay_seconds)
                 target.sendall(buffer[:count])

@@ -48,7 +48,7 @@ class Prometheus:
         self.address = f"127.0.0.1:{free_ports(1)[0]}"
         targets = {"targets": [f"127.0.0.1:{port}" for port in cluster.http.values()], "labels": {"namespace": "acceptance"}}
         config = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [RULES.name],
-                  "scrape_configs": [{"job_name": "almadia", "params": {"legacy": ["false"]}, "static_configs": [targets]}]}
+                  "scrape_configs": [{"job_name": "almadia", "static_configs": [targets]}]}
         (cluster.directory / RULES.name).write_text(shortened(RULES.read_text()))
         (cluster.directory / "prometheus.yaml").write_text(json.dumps(config))
         with open(cluster.directory / "prometheus.log", "wb") as log:

@@ -1,17 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The first new broker is refused and goes back. The second attempt keeps all records, and gives a topic its missing replica."""
+"""The first new broker is refused and goes back, and a second attempt keeps all records.
+
+In one story its settings are refused, and the upgrade then gives a topic its missing replica. In the other its peers are too old.
+"""
 
 import argparse
 import hashlib
 import pathlib
 
 from cluster import ALMADIA, Cluster, demand, wait_until
+from held_back import demand_held_back
 from json_api import JsonApi
-from releases import RELEASES
+from releases import BEFORE_PREVIOUS, PREVIOUS
 
-# The last release that ignored unknown keys and kept a lowered replication factor.
-RELEASE = "0.6.0"
 TOPIC = "ledger"
+TABLE = "table"
+TABLE_KEYS = 5
+GROUP = "billing"
 VALUES = [f"entry-{number}" for number in range(20)]
 
 
@@ -44,8 +49,9 @@ def demand_all_records(cluster: Cluster, broker: int) -> None:
     demand(read == VALUES, f"broker {broker} reads {read}")
 
 
-def refused_upgrade(cluster: Cluster, _: argparse.Namespace) -> str:
-    released, settings = RELEASES[RELEASE].command(), cluster.directory / "almadia.yaml"
+def refused_settings(cluster: Cluster) -> str:
+    """The previous release ignores unknown keys, and keeps a replication factor that it has lowered."""
+    released, settings = PREVIOUS.command(), cluster.directory / "almadia.yaml"
     settings.write_text("log.retention.ms: 1\n", encoding="utf-8")
     cluster.flags += ("--config", str(settings))
     cluster.commands = {broker: released for broker in cluster.ids}
@@ -76,4 +82,77 @@ def refused_upgrade(cluster: Cluster, _: argparse.Namespace) -> str:
                and not api.call("ClusterService/ListOperations", runningOnly=True).get("operations"), "the topic is raised", 120)
     cluster.terminate(3)
     demand_all_records(cluster, 2)
-    return f"{RELEASE} opened the directory of a refused broker; all {len(VALUES)} records outlast the upgrade, the raise and a stop"
+    return f"{PREVIOUS.version} opened the directory of a refused broker; all {len(VALUES)} records outlast the upgrade, a raise and a stop"
+
+
+def fill(api: JsonApi) -> None:
+    for topic, config in (TOPIC, {}), (TABLE, {"compaction": "COMPACTION_ON", "compactionMinAgeMs": 0}):
+        api.call("TopicService/CreateTopic", topic={"topic": topic, "partitions": 1, "replicationFactor": 3, "config": config})
+    for number, value in enumerate(VALUES):
+        api.send(f"/v1/topics/{TOPIC}/records", value.encode())
+        api.send(f"/v1/topics/{TABLE}/records?key={number % TABLE_KEYS}", value.encode())
+    api.call("TopicService/CompactPartition", topic=TABLE)
+    api.call("GroupService/ResetOffsets", group=GROUP, topics=[TOPIC], position={"latest": {}})
+
+
+def demand_serves(cluster: Cluster, broker: int, values: list[str]) -> None:
+    """The broker leads both topics, so the records come from its own directory."""
+    api = JsonApi(cluster, broker)
+    for topic, wanted in (TOPIC, values), (TABLE, VALUES[-TABLE_KEYS:]):
+        wait_until(lambda: not api.refusal("ClusterService/TransferLeadership", topic=topic, toBrokerId=broker),
+                   f"broker {broker} leads {topic}")
+        demand((read := [record["value"] for record in api.read(topic)]) == wanted, f"broker {broker} reads {read} in {topic}")
+    offsets = api.call("GroupService/GetCommittedOffsets", group=GROUP)["offsets"]
+    demand([int(each["offset"]) for each in offsets] == [len(VALUES)], f"broker {broker} has the offsets {offsets}")
+
+
+def refused_peers(cluster: Cluster) -> str:
+    """A rolling upgrade that skips a release stops at its first broker. One through that release needs no `finish` in between."""
+    old, api = BEFORE_PREVIOUS.command(), JsonApi(cluster, 2)
+
+    def roll(broker: int, command: str) -> None:
+        restart(cluster, broker, command)
+        wait_until(lambda: api.call("ClusterService/GetClusterHealth").get("healthy"), "the cluster is healthy")
+
+    def levels() -> set[int]:
+        return {JsonApi(cluster, broker).call("ClusterService/GetUpgrade")["featureLevel"] for broker in cluster.ids}
+
+    cluster.commands = dict.fromkeys(cluster.ids, old)
+    cluster.start()
+    cluster.wait_ready(seconds=180)
+    fill(api)
+    demand_serves(cluster, 1, VALUES)
+
+    cluster.terminate(1)
+    cluster.commands[1] = ALMADIA
+    cluster.start(1)
+    demand_held_back(cluster, 1, f"older than {PREVIOUS.version}", "stop all brokers")
+    values = [*VALUES, "beside the refused broker"]
+    api.send(f"/v1/topics/{TOPIC}/records", values[-1].encode())
+    demand_serves(cluster, 3, values)
+    demand(cluster.processes[1].poll() is None, "the refused broker has stopped")
+    roll(1, old)
+    demand_serves(cluster, 1, values)
+
+    released = PREVIOUS.command()
+    for broker in cluster.ids:
+        roll(broker, released)
+    demand((found := levels()) == {BEFORE_PREVIOUS.feature_level}, f"the feature level has become {found} without a finish")
+    roll(1, ALMADIA)
+    wait_until(lambda: levels() == {PREVIOUS.feature_level}, f"all brokers have feature level {PREVIOUS.feature_level}")
+    cluster.wait_ready()
+    for broker in 1, 2:
+        demand_serves(cluster, broker, values)
+    return (f"a broker refused peers of {BEFORE_PREVIOUS.version} and went back; among peers of {PREVIOUS.version} it raised the level to "
+            f"{PREVIOUS.feature_level}, and served all records")
+
+
+def refused_upgrade(place: Cluster, _: argparse.Namespace) -> str:
+    results = []
+    for story in refused_settings, refused_peers:
+        cluster = Cluster(place.directory / story.__name__)
+        try:
+            results.append(story(cluster))
+        finally:
+            cluster.stop()
+    return "; ".join(results)

@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The releases that testing/compat/ records, and their builds."""
 
-import argparse
 import json
 import os
 import pathlib
 import subprocess
-from typing import Callable, NamedTuple
+from typing import NamedTuple
 
-from cluster import TOP, Cluster, demand
+from cluster import TOP
 
 
 class Release(NamedTuple):
@@ -19,8 +18,8 @@ class Release(NamedTuple):
     newest_format: int
 
     def command(self) -> str:
-        """The `almadia` of this release: ALMADIA_RELEASED, or built from its commit once and kept."""
-        if given := os.environ.get("ALMADIA_RELEASED"):
+        """The `almadia` of this release, built from its commit once and kept. ALMADIA_RELEASED names that of the previous release."""
+        if self == PREVIOUS and (given := os.environ.get("ALMADIA_RELEASED")):
             return given
         home = pathlib.Path.home() / ".cache" / "almadia" / f"released-{self.commit[:7]}"
         command = home / "almadia"
@@ -43,17 +42,4 @@ def read_release(path: pathlib.Path) -> Release:
 # The oldest comes first.
 RELEASES = {release.version: release for release in sorted(map(read_release, TOP.glob("testing/compat/*/release.json")),
                                                            key=lambda release: [*map(int, release.version.split("."))])}
-
-
-def from_each_release(scenario: Callable[[Cluster, argparse.Namespace, Release], str], place: Cluster, args: argparse.Namespace) -> str:
-    """Runs the scenario from the release in --release, or from all in turn. Each gets a cluster of its own."""
-    demand(args.release or "ALMADIA_RELEASED" not in os.environ, "ALMADIA_RELEASED names the build of one release: add --release")
-    results = []
-    for version in [args.release] if args.release else RELEASES:
-        print(f"  from {version}", flush=True)
-        cluster = Cluster(place.directory / version)
-        try:
-            results.append(f"from {version}: {scenario(cluster, args, RELEASES[version])}")
-        finally:
-            cluster.stop()
-    return ". ".join(results)
+*_, BEFORE_PREVIOUS, PREVIOUS = RELEASES.values()

@@ -7,10 +7,10 @@
   testing/acceptance/run.py failover [--trials 10]          longest gap between acknowledged writes
   testing/acceptance/run.py grow-shrink [--rate 2000]       3 to 5 to 3 brokers under load
   testing/acceptance/run.py rolling-drain [--rate 2000]     all brokers restarted by drain under load
-  testing/acceptance/run.py upgrade [--release 0.2.0]       brokers of each release become today's under load
-  testing/acceptance/run.py secure-upgrade [--release 0.2.0]  a released cluster is secured and upgraded under load, then its CA is replaced
-  testing/acceptance/run.py feature-upgrade                 0.3.0 with all its features in use is upgraded, rolled back, and upgraded again
-  testing/acceptance/run.py refused-upgrade                 a refused broker goes back to 0.6.0; the next upgrade adds missing replicas
+  testing/acceptance/run.py upgrade                         brokers of the previous release become today's under load
+  testing/acceptance/run.py secure-upgrade                  that release is secured and upgraded under load, then its CA is replaced
+  testing/acceptance/run.py feature-upgrade                 that release with its features in use is upgraded, rolled back, and upgraded again
+  testing/acceptance/run.py refused-upgrade                 a new broker refuses its settings or its old peers, goes back, and is upgraded later
   testing/acceptance/run.py secure-start                    the README's secure demo and secure start, word for word
   testing/acceptance/run.py manual [--only a,b] [--write]   the transcripts of the tutorial and the guides, with their output
   testing/acceptance/run.py kubernetes                      the Helm chart: install, upgrade and scale under load
@@ -19,7 +19,6 @@
   testing/acceptance/run.py kubernetes-runbook [--only a,b]   the recipes of kubernetes.md, word for word
   testing/acceptance/run.py kubernetes-sync                 the chart with kubectl apply, and with the steps of Argo CD
   testing/acceptance/run.py wiped-disk [--gib 1]            a broker comes back with an empty disk
-  testing/acceptance/run.py flipped-bits                    a disk damages what it holds, while its broker runs
   testing/acceptance/run.py alerts [--quick]                each alert fires in a real Prometheus when its fault is caused
   testing/acceptance/run.py wrong-orders                    each is refused in one line
   testing/acceptance/run.py idempotent [--records 1000000]  each record once, while leaders are killed and paused
@@ -28,7 +27,6 @@
   testing/acceptance/run.py compaction                      ten million records become a table while its leaders are killed
   testing/acceptance/run.py tiering                         records go to an S3 server, are read there, and outlive all disks
   testing/acceptance/run.py object-stores                   the contract on two S3 servers; wrong settings and lost objects
-  testing/acceptance/run.py tiering-faults [--minutes 10]   the store stops, is slow and is cut off, while brokers are killed
   testing/acceptance/run.py tiering-sweep                   the bucket loses what is trimmed or deleted, and nothing else
   testing/acceptance/run.py tiering-speed [--gib 1]         reads from the store, a move and a restore
   testing/acceptance/run.py live-restore                    a cluster is restored while gRPC and Kafka applications keep running
@@ -36,7 +34,6 @@
   testing/acceptance/run.py groups [--minutes 10]           a consumer group in three languages while members and brokers die
   testing/acceptance/run.py slow-consumer                   a record that takes a minute
   testing/acceptance/run.py many-groups                     1,000 groups commit once a second
-  testing/acceptance/run.py queues [--trials 10]            queue groups with key order and poison, while leaders are killed
   testing/acceptance/run.py flood [--rounds 5]              what one connection that floods costs 199 others
   testing/acceptance/run.py http                            stuck HTTP clients; streams and writes while brokers stop
   testing/acceptance/run.py kafka-bounds                    bad frames, huge requests and silent connections on the Kafka port
@@ -49,7 +46,7 @@
   testing/acceptance/run.py quotas                          rates hold, and other principals stay fast
   testing/acceptance/run.py teams [--only a,b]              one team fills each memory bound, and no request of another fails
   testing/acceptance/run.py aging [--days 1825]             five years of new groups, producers, topics and queues, without a refusal
-  testing/acceptance/run.py capacities [--only a,b]         each capacity that a release's manual states is reached with its heap
+  testing/acceptance/run.py capacities [--only a,b]         each capacity that the manual states is reached with its heap
   testing/acceptance/run.py console-load                    response times and memory of the console under six loads
   testing/acceptance/run.py console-schemas                 the console's subjects and decoded records, with their odd cases
   testing/acceptance/run.py console-mirrors                 the console's table of a mirror, and its read-only topics
@@ -93,13 +90,11 @@ from kube_sync import kubernetes_sync
 from live_restore import live_restore
 from locales import locales
 from manual import manual
-from membership import flipped_bits, grow_shrink, rolling_drain, wiped_disk, wrong_orders
+from membership import grow_shrink, rolling_drain, wiped_disk, wrong_orders
 from packages import packages
 from payload_files import payload_files
-from queue_groups import queues
 from quotas import quotas
 from refused_upgrade import refused_upgrade
-from releases import RELEASES
 from restart_recipe import restart_recipe
 from retention import retention
 from runbook import runbook
@@ -108,7 +103,7 @@ from secure_start import secure_start
 from secure_upgrade import secure_upgrade
 from serializers.matrix import serializers
 from teams import teams
-from tiering import object_stores, tiering, tiering_faults, tiering_speed, tiering_sweep
+from tiering import object_stores, tiering, tiering_speed, tiering_sweep
 from upgrade import upgrade
 from wire_encodings import encodings
 
@@ -228,11 +223,11 @@ SCENARIOS = {"kubernetes": kubernetes, "catch-up": catch_up, "partitions": parti
              "secure-upgrade": secure_upgrade, "feature-upgrade": feature_upgrade, "refused-upgrade": refused_upgrade,
              "runbook": runbook, "kubernetes-runbook": kubernetes_runbook, "kubernetes-sync": kubernetes_sync,
              "failover": failover, "grow-shrink": grow_shrink, "rolling-drain": rolling_drain,
-             "upgrade": upgrade, "wiped-disk": wiped_disk, "flipped-bits": flipped_bits, "wrong-orders": wrong_orders, "alerts": alerts,
+             "upgrade": upgrade, "wiped-disk": wiped_disk, "wrong-orders": wrong_orders, "alerts": alerts,
              "secure-start": secure_start, "console": console, "console-load": console_load, "console-login": console_login,
              "console-schemas": console_schemas, "console-mirrors": console_mirrors, "quotas": quotas, "teams": teams,
-             "idempotent": idempotent, "retention": retention, "queues": queues,
-             "tiering": tiering, "object-stores": object_stores, "tiering-faults": tiering_faults, "tiering-sweep": tiering_sweep,
+             "idempotent": idempotent, "retention": retention,
+             "tiering": tiering, "object-stores": object_stores, "tiering-sweep": tiering_sweep,
              "tiering-speed": tiering_speed, "live-restore": live_restore,
              "compaction": compaction, "new-voter": new_voter,
              "payload-files": payload_files, "groups": groups, "slow-consumer": slow_consumer,
@@ -257,7 +252,6 @@ def main():
     parser.add_argument("--heap", help="of the brokers in teams, aging and capacities, such as 820m")
     parser.add_argument("--days", type=int, default=5 * 365, help="that aging compresses")
     parser.add_argument("--scale", type=float, default=1, help="the part of each figure that capacities reaches, such as 0.01")
-    parser.add_argument("--release", choices=RELEASES, help="that upgrade and secure-upgrade start from; default: each in turn")
     parser.add_argument("--gib", type=float, default=1)
     parser.add_argument("--records", type=int, default=1_000_000, help="of the idempotent producers together")
     parser.add_argument("--write-rate", type=int, default=5_000, help="records/s of the idempotent producers together")

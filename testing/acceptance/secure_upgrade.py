@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A released cluster under load is secured and enforced as docs/security.md says. Then its CA is replaced.
+"""A cluster of the previous release is secured and enforced under load, as docs/security.md says.
 
-A release without security is upgraded first. Any other is upgraded while it enforces security.
+It is upgraded while it enforces security. Then its CA is replaced.
 """
 
 import argparse
@@ -14,12 +14,11 @@ import time
 from certificates import Certificates
 from cluster import ALMADIA, Cluster, demand
 from membership import TOPIC, demand_no_failure, make_topic, met_nobody, verify_equal
-from releases import Release, from_each_release
+from releases import PREVIOUS
 from steady import Steady, show
 from upgrade import demand_read, restart
 
 PLAIN_TOPIC = "plain"
-SECURITY_LEVEL = 1
 # Brokers read their certificate files every 10 s.
 RELOAD_SECONDS = 12
 # After that, brokers close the connections of a removed CA within 70 s.
@@ -39,6 +38,7 @@ class Load:
             self.down[self.cluster.endpoint(broker)].append(restart(self.cluster, self.steady, broker, command, phase))
 
     def upgrade(self) -> None:
+        self.cluster.client = ALMADIA
         self.restart("upgrade", self.cluster.ids)
         self.cluster.cli("cluster", "upgrade", "finish", "--yes")
 
@@ -96,14 +96,9 @@ def demand_no_secret_logged(cluster: Cluster, certificates: Certificates, token:
 
 
 def secure_upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
-    return from_each_release(secure_upgrade_from, cluster, args)
-
-
-def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -> str:
-    released, certificates, token = release.command(), Certificates(cluster), cluster.directory / "billing.token"
-    has_security = release.feature_level >= SECURITY_LEVEL
-    securing = released if has_security else ALMADIA
-    cluster.commands = {broker: released for broker in cluster.ids}
+    released = cluster.client = PREVIOUS.command()
+    certificates, token = Certificates(cluster), cluster.directory / "billing.token"
+    cluster.commands = dict.fromkeys(cluster.ids, released)
     cluster.start()
     cluster.wait_ready()
     for topic in (PLAIN_TOPIC, TOPIC):
@@ -112,23 +107,20 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
     rate = args.rate // 2
     plain = Load(cluster, PLAIN_TOPIC, released, "--rate", str(rate))
     time.sleep(args.warm)
-    if not has_security:
-        plain.upgrade()
     certificates.install(insecure=True)
-    plain.restart("certs", cluster.ids, securing)
+    plain.restart("certs", cluster.ids, released)
 
     certificates.log_in()
     plain.steady.phase("observe")
     cluster.cli("security", "observe")
-    secure = start_secure_clients(cluster, certificates, token, rate, securing)
+    secure = start_secure_clients(cluster, certificates, token, rate, released)
     time.sleep(args.warm)
     demand_only_plain_clients_reported(cluster)
     plain_writes = plain.finish()
     secure.steady.phase("enforce")
     cluster.cli("security", "enforce", "--despite-report")
     certificates.install()
-    if has_security:
-        secure.upgrade()
+    secure.upgrade()
     refused = cluster.cli("topics", "list", env=None, check=False)
     demand(refused.returncode == 5 and "TLS" in refused.stderr, f"a plain call: exit {refused.returncode}: {refused.stderr}")
 
@@ -139,5 +131,5 @@ def secure_upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Rel
         verify_equal(cluster, topic)
     demand_no_secret_logged(cluster, certificates, token)
     return (f"{plain_writes} writes of released clients through certificates and observe, {secure_writes} over TLS through enforce, "
-            f"renewal and a new CA, with the upgrade {'after enforce' if has_security else 'first'}; none failed; "
+            "the upgrade, renewal and a new CA; none failed; "
             f"a group with an API key got every record, {again} of them again")

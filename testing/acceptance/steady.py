@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A steady load beside a scenario: `almadia bench steady`, told by lines which phase begins."""
 
-import contextlib
 import json
-import math
 import os
 import subprocess
 import time
@@ -12,8 +10,6 @@ from cluster import ALMADIA, Failed, demand
 
 # The load judges its whole history at the end. The default of 1 GiB holds less than ten minutes of it.
 HEAP = "-Xms512m -Xmn384m -Xmx3g"
-# A released client does not move to a broker for 30 s after that has sent going_away; see "Older clients" in docs/upgrade.md.
-AVOIDED_SECONDS = 31
 
 
 class Steady:
@@ -21,8 +17,6 @@ class Steady:
 
     def __init__(self, cluster, topic, *flags, servers=None, command=ALMADIA):
         self.cluster = cluster
-        self.is_released = command != ALMADIA
-        self.stopped = {}
         self.out = open(cluster.directory / f"steady-{topic}.json", "w+", encoding="utf-8")
         self.err = open(cluster.directory / f"steady-{topic}.err", "w+", encoding="utf-8")
         self.process = subprocess.Popen(
@@ -36,15 +30,6 @@ class Steady:
         print(f"  {time.strftime('%H:%M:%S')} {name}", flush=True)
         self.process.stdin.write(name + "\n")
         self.process.stdin.flush()
-
-    @contextlib.contextmanager
-    def stopping(self, broker):
-        """The block drains and stops a broker. It begins once the load's clients are willing to use another one."""
-        if self.is_released:
-            oldest = min(self.stopped.get(other, -math.inf) for other in self.cluster.ids if other != broker)
-            time.sleep(max(0, oldest + AVOIDED_SECONDS - time.monotonic()))
-        yield
-        self.stopped[broker] = time.monotonic()
 
     def finish(self, seconds=300):
         """Ends the load; its report. Fails if anything that it saw is wrong; failed writes are for the caller."""

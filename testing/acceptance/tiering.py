@@ -3,7 +3,6 @@
 
 import argparse
 import os
-import pathlib
 import random
 import shutil
 import subprocess
@@ -77,7 +76,7 @@ def cluster_id(cluster: Cluster) -> str:
 
 
 def check_logs(cluster: Cluster, allowed: str = "\0") -> None:
-    """As with incidents, the errors of an earlier release do not count."""
+    """As with incidents, the errors of a release do not count."""
     for log in cluster.directory.glob("broker-*.log"):
         text = log.read_text()
         demand(SECRET not in text, f"{log} has the secret")
@@ -162,55 +161,6 @@ def object_stores(cluster: Cluster, args: argparse.Namespace) -> str:
         wait_until(lambda: cluster.cli("consume", topic, *WHOLE, check=False).stdout.count("\n") == 100, "the object is read again")
     check_logs(cluster, "object")
     return "the contract holds on SeaweedFS and MinIO; each wrong setting and lost object is named"
-
-
-def tiering_faults(cluster: Cluster, args: argparse.Namespace) -> str:
-    """For half of the time the store is stopped. Then it is slow or cut off, while brokers are killed."""
-    store = Store(cluster)
-    relay = Relay(store)
-    start(cluster, store.settings(relay.url))
-    rate, half_seconds = 500, 30 * args.minutes
-    cluster.cli("topics", "create", "orders", *TIERED)
-    records = lines(cluster, int(rate * (2 * half_seconds + 60)), 200)
-    writer = cluster.popen("produce", "orders", "--idempotent", "w", "--file", records, "--rate", str(rate), "--timeout", "120s")
-    cluster.helpers.append(writer)
-    wait_until(lambda: partitions(cluster, "orders")[0].get("uploadedBytes"), "the first upload")
-    time.sleep(5)
-    store.stop()
-    reader = cluster.popen("consume", "orders", *WHOLE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    cluster.helpers.append(reader)
-    time.sleep(half_seconds)
-    reader.kill()
-    got, said = reader.communicate()
-    demand("object store" in said and not got, f"a read from the stopped store: {got[:20]} {said}")
-    backlog = int(partitions(cluster, "orders")[0]["logBytes"])
-    store.start()
-    began = time.monotonic()
-    wait_until(lambda: int(partitions(cluster, "orders")[0]["uploadedBytes"]) >= backlog, "uploads catch up")
-    caught_up_seconds = time.monotonic() - began
-    chance, faults = random.Random(args.seed), 0
-    while writer.poll() is None:
-        relay.delay_seconds = chance.choice([0, 0.5, 4])
-        if chance.random() < 0.4:
-            relay.is_open.clear()
-        reader = cluster.popen("consume", "orders", *WHOLE, "--timeout", "120s", stdout=subprocess.PIPE)
-        cluster.helpers.append(reader)
-        time.sleep(chance.uniform(2, 12))
-        victim = chance.choice(cluster.ids)
-        cluster.kill(victim)
-        cluster.start(victim)
-        cluster.wait_ready()
-        relay.delay_seconds = 0
-        relay.is_open.set()
-        offsets = [int(line.split()[1]) for line in reader.communicate(timeout=300)[0].splitlines()]
-        demand(reader.returncode == 0 and offsets == list(range(len(offsets))), "a reader has failed, or has skipped records")
-        faults += 1
-    demand(writer.returncode == 0, "the writer has failed")
-    await_uploaded(cluster, "orders")
-    demand(cluster.cli("consume", "orders", *WHOLE[:-1], "%v\\n").stdout == pathlib.Path(records).read_text(), "the topic differs")
-    cluster.cli("partitions", "verify", "orders", "--store")
-    check_logs(cluster)
-    return f"nothing is lost in an outage of {half_seconds:.0f} s and {faults} other faults; uploads caught up in {caught_up_seconds:.0f} s"
 
 
 def tiering_sweep(cluster: Cluster, args: argparse.Namespace) -> str:

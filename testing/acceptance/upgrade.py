@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Released brokers become today's, one after the other, under the load of released clients."""
+"""Brokers of the previous release become today's, one after the other, under the load of that release's clients."""
 
 import argparse
 import base64
@@ -12,25 +12,13 @@ import time
 from cluster import ALMADIA, Cluster, demand, wait_until
 from json_api import JsonApi, batch_of
 from membership import BEFORE, TOPIC, WARM, demand_no_failure, figures, make_topic, met_nobody, verify_equal
-from releases import Release, from_each_release
+from releases import PREVIOUS
 from steady import Steady, show
 
 LEDGER = "ledger"
 LEDGER_PARTITIONS = range(2)
-# For each feature level, a call that needs it.
-NEEDS_LEVEL: dict[int, tuple[str, dict[str, object]]] = {
-    1: ("TransactionService/BeginTransaction", {}),
-    2: ("TopicService/CreateTopic",
-        {"topic": {"topic": "large", "partitions": 1, "config": {"maxBatchBytes": 10 << 20}}, "validateOnly": True}),
-    3: ("ClusterService/RestorePartition", {"topic": "absent", "validateOnly": True}),
-    4: ("ClusterService/GiveUpBatches", {"topic": "absent", "validateOnly": True}),
-}
-# No unary call needs these levels. Each has a feature that GetServerInfo lists from then on.
-LISTED_AT_LEVEL = {5: "give-backs", 6: "isolated-jobs"}
-# Nothing is lost here, so these calls can only get past the check of the level.
-REFUSALS_AT_LEVEL = {"ClusterService/RestorePartition": "TOPIC_NOT_FOUND", "ClusterService/GiveUpBatches": "TOPIC_NOT_FOUND"}
-TRANSACTIONS_LEVEL = 1
-QUEUES_LEVEL = 2
+# For each feature level above that of the previous release, a feature that GetServerInfo lists from then on.
+LISTED_AT_LEVEL = {6: "isolated-jobs"}
 # The longest that brokers allow by default.
 TRANSACTION_TIMEOUT_MS = 900_000
 
@@ -38,10 +26,9 @@ TRANSACTION_TIMEOUT_MS = 900_000
 def restart(cluster: Cluster, load: Steady, broker: int, command: str, name: str) -> tuple[float, float]:
     """Drain, stop, start as the other version, undrain; when the broker was down, in milliseconds since 1970."""
     load.phase(f"{name} {broker}")
-    with load.stopping(broker):
-        cluster.cli("brokers", "drain", str(broker), "--wait", timeout=120)
-        stopped = time.time() * 1000
-        cluster.terminate(broker)
+    cluster.cli("brokers", "drain", str(broker), "--wait", timeout=120)
+    stopped = time.time() * 1000
+    cluster.terminate(broker)
     cluster.commands[broker] = command
     cluster.start(broker)
     cluster.wait_ready(broker)
@@ -126,33 +113,25 @@ class TieredQueue:
         verify_equal(self.cluster, self.TOPIC)
 
 
-def finish(cluster: Cluster, release: Release) -> bool:
-    """Ends the upgrade. Every broker refuses the new features before that, and allows them right after it.
+def finish(cluster: Cluster) -> bool:
+    """Ends the upgrade. No broker lists the new features before that, and all do after it.
 
     Returns whether there were any. From a release with today's level, the command succeeds and changes nothing.
     """
     status = JsonApi(cluster).call("ClusterService/GetUpgrade")
-    demand(status.get("featureLevel", 0) == release.feature_level, f"the level has changed before the end of the upgrade: {status}")
-    new_levels = range(release.feature_level + 1, status["availableLevel"] + 1)
-    new_calls = [NEEDS_LEVEL[level] for level in new_levels if level not in LISTED_AT_LEVEL]
-    new_features = [LISTED_AT_LEVEL[level] for level in new_levels if level in LISTED_AT_LEVEL]
+    demand(status["featureLevel"] == PREVIOUS.feature_level, f"the level has changed before the end of the upgrade: {status}")
+    new_features = [LISTED_AT_LEVEL[level] for level in range(PREVIOUS.feature_level + 1, status["availableLevel"] + 1)]
 
     def listings() -> list[bool]:
         return [name in JsonApi(cluster, broker).call("ClusterService/GetServerInfo")["features"]
                 for broker in cluster.ids for name in new_features]
 
-    def refusals() -> set[str]:
-        found = {(method, JsonApi(cluster, broker).refusal(method, **fields)) for broker in cluster.ids for method, fields in new_calls}
-        return {"" if reason == REFUSALS_AT_LEVEL.get(method) else reason for method, reason in found}
-
-    demand((before := refusals()) <= {"FEATURE_NOT_ENABLED"}, f"new features before the end of the upgrade: {before}")
     demand(not any(listings()), f"a broker lists {new_features} before the end of the upgrade")
     cluster.cli("cluster", "upgrade", "finish", "--yes")
-    demand((after := refusals()) <= {""}, f"new features after the upgrade: {after}")
     wait_until(lambda: all(listings()), f"all brokers list {new_features}")
     level = JsonApi(cluster).call("ClusterService/GetUpgrade")["featureLevel"]
-    demand(level == max(*NEEDS_LEVEL, *LISTED_AT_LEVEL), f"the upgrade has ended at feature level {level}")
-    return bool(new_levels)
+    demand(level == max([PREVIOUS.feature_level, *LISTED_AT_LEVEL]), f"the upgrade has ended at feature level {level}")
+    return bool(new_features)
 
 
 def demand_released_client_reads(cluster: Cluster, released: str, committed: list[str]) -> None:
@@ -176,7 +155,10 @@ def start_released_broker(cluster: Cluster, broker: int, released: str, is_too_o
     else:
         cluster.wait_ready(broker)
         cluster.wait_healthy()
-        verify_equal(cluster, LEDGER)
+        api = JsonApi(cluster, broker)
+        for partition in LEDGER_PARTITIONS:
+            wait_until(lambda: api.call("TopicService/VerifyPartition", topic=LEDGER, partition=partition).get("equal"),
+                       f"the replicas of {LEDGER}/{partition} are equal")
     cluster.terminate(broker)
     cluster.commands[broker] = ALMADIA
     cluster.start(broker)
@@ -185,21 +167,16 @@ def start_released_broker(cluster: Cluster, broker: int, released: str, is_too_o
 
 
 def upgrade(cluster: Cluster, args: argparse.Namespace) -> str:
-    return from_each_release(upgrade_from, cluster, args)
-
-
-def upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -> str:
-    released, has_transactions = release.command(), release.feature_level >= TRANSACTIONS_LEVEL
-    cluster.commands = {b: released for b in cluster.ids}
-    if has_queues := release.feature_level >= QUEUES_LEVEL:
-        cluster.flags += ("--set", f"object-store=file:{cluster.directory / 'bucket'}")
+    released = cluster.client = PREVIOUS.command()
+    cluster.commands = dict.fromkeys(cluster.ids, released)
+    cluster.flags += ("--set", f"object-store=file:{cluster.directory / 'bucket'}")
     cluster.start()
     cluster.wait_ready()
     make_topic(cluster, args.partitions)
     make_topic(cluster, len(LEDGER_PARTITIONS), LEDGER)
-    committed = transact(cluster, "before") if has_transactions else []
-    spanning = JsonApi(cluster).stage(LEDGER, LEDGER_PARTITIONS, "spanning", timeoutMs=TRANSACTION_TIMEOUT_MS) if has_transactions else None
-    queue = TieredQueue(cluster) if has_queues else None
+    committed = transact(cluster, "before")
+    spanning = JsonApi(cluster).stage(LEDGER, LEDGER_PARTITIONS, "spanning", timeoutMs=TRANSACTION_TIMEOUT_MS)
+    queue = TieredQueue(cluster)
     got = cluster.directory / "group.txt"
     with open(got, "wb") as out, open(cluster.directory / "group.err", "wb") as err:
         member = subprocess.Popen([released, "consume", "-g", "upgrade", TOPIC, "--server", cluster.servers(), "-f", "%p %o\\n"],
@@ -210,36 +187,34 @@ def upgrade_from(cluster: Cluster, args: argparse.Namespace, release: Release) -
     time.sleep(args.warm)
     load.phase(BEFORE)
     time.sleep(args.warm / 2)
+    # Today's command does the restarts, also while all brokers still run the release.
+    cluster.client = ALMADIA
     steps = [(b, ALMADIA, "upgrade") for b in cluster.ids]
     # A broker may go back to the version before, and forward again.
     steps[1:1] = [(cluster.ids[0], released, "back"), (cluster.ids[0], ALMADIA, "upgrade")]
     down = collections.defaultdict(list)
     for step, (broker, command, name) in enumerate(steps):
         down[cluster.endpoint(broker)].append(restart(cluster, load, broker, command, name))
-        if has_transactions:
-            committed += transact(cluster, f"step-{step}")
-        if queue:
-            queue.work(f"step-{step}")
+        committed += transact(cluster, f"step-{step}")
+        queue.work(f"step-{step}")
     load.phase("after")
-    if spanning:
-        JsonApi(cluster).commit(spanning)
-        committed.append("spanning")
+    JsonApi(cluster).commit(spanning)
+    committed.append("spanning")
     time.sleep(3)
     report = load.finish()
     show(report)
     demand_no_failure(report, lambda f: any(met_nobody(f, *times) for times in down[f["where"]]))
     again = demand_read(cluster, got)
-    has_new_level = finish(cluster, release)
+    has_new_level = finish(cluster)
     committed += transact(cluster, "after")
     start_released_broker(cluster, cluster.ids[-1], released, is_too_old=has_new_level)
     demand_released_client_reads(cluster, released, committed)
-    if queue:
-        queue.finish()
+    queue.finish()
     verify_equal(cluster, LEDGER)
     verify_equal(cluster, TOPIC)
-    ending = ("new features were refused before the end of the upgrade, and a released broker after it" if has_new_level else
+    ending = ("new features waited for the end of the upgrade, and a released broker was refused after it" if has_new_level else
               "the feature level is the same, and a released broker still serves")
     return (f"{len(steps)} restarts, one back and forth, {args.partitions} partitions at {args.rate}/s; {figures(report)}; "
             f"a group of the released version got every record, {again} of them again; {ending}; the released client read "
-            f"{len(committed)} transactions{', one of them open through all restarts' if spanning else ''}; "
-            f"{'a compacted, tiered queue worked after each restart; ' if queue else ''}logs equal")
+            f"{len(committed)} transactions, one of them open through all restarts; "
+            "a compacted, tiered queue worked after each restart; logs equal")

@@ -3,7 +3,7 @@
 """Brokers of two or more builds, or with other settings or options of the JVM, under the same loads in turns.
 
 A side is a checkout or an unpacked distribution, optionally followed by JVM options and broker settings with commas. The load client
-is that of this checkout for all of them.
+is that of this checkout for all of them, and it refuses brokers of an older release. To compare with a release, run its compare.py.
 
   testing/benchmarks/compare.py . ../before
   testing/benchmarks/compare.py . .,-XX:+UseG1GC

@@ -49,7 +49,7 @@ class Load:
 
 def bench(cluster, *args):
     """A running `almadia bench`."""
-    return Load([ALMADIA, "bench", *args, "--server", cluster.servers(), "--timeout", "30s", "-o", "json"])
+    return Load([cluster.client, "bench", *args, "--server", cluster.servers(), "--timeout", "30s", "-o", "json"])
 
 
 def figures(load):

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What many partitions with a trickle each cost one broker: disk bytes, open files and memory, for several builds.
 
-The builds run at the same time, because no figure is a time. The topic has the default retention.
+The builds run at the same time, because no figure is a time. Each uses its own client. The topic has the default retention.
 
   testing/benchmarks/trickles.py ../before/almadia ./almadia
 """
@@ -65,13 +65,13 @@ def main() -> None:
         if not shutil.which(command):
             parser.error(f"{command} is no program; give the path of a build's almadia")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    for command in {measure.ALMADIA, *args.commands}:
+    for command in args.commands:
         subprocess.run([command, "--version"], check=True)  # Builds a checkout.
     with tempfile.TemporaryDirectory(prefix="almadia-trickles-") as directory, concurrent.futures.ThreadPoolExecutor() as pool:
         clusters = [Cluster(f"{directory}/{number}", count=1) for number in range(len(args.commands))]
         try:
             for cluster, command in zip(clusters, args.commands):
-                cluster.commands[1] = command
+                cluster.commands[1] = cluster.client = command
             rows = list(pool.map(lambda cluster: run(cluster, args.partitions, args.seconds), clusters))
         finally:
             for cluster in clusters:

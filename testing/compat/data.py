@@ -9,7 +9,8 @@
 
 An archive holds the directories of brokers that were ended by kill -9. Its `expected.json` has what the release itself showed when it
 started from them: records, topics, producers, groups, queues, schemas, mirrors, keys, users, roles and quotas.
-It needs kcat, and `make` also needs Python's confluent_kafka.
+Today's brokers must first raise the cluster to the previous release's feature level. The full check also starts the first release's
+archive without one of its brokers. It needs kcat, and `make` also needs Python's confluent_kafka.
 """
 
 import functools
@@ -30,7 +31,8 @@ from cluster import TOP, Failed, demand, use_quick_compiler, wait_until  # noqa:
 from fill import fill  # noqa: E402
 from filled import (copy_backup, demand_cluster_restorable, demand_filled, demand_mirror_works, demand_queues_work,  # noqa: E402
                     demand_restorable, demand_schemas_work)
-from releases import RELEASES  # noqa: E402
+from held_back import demand_held_back  # noqa: E402
+from releases import PREVIOUS, RELEASES  # noqa: E402
 from stored_cluster import Kind, StoredCluster  # noqa: E402
 from writes import large, record_of  # noqa: E402
 
@@ -130,8 +132,8 @@ def demand_compactable(cluster: StoredCluster) -> int:
     return removed
 
 
-def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool) -> str:
-    """Only a full check restores from the bucket, finishes the upgrade and compacts."""
+def unpack(archive: pathlib.Path, directory: pathlib.Path) -> tuple[StoredCluster, dict[str, Any], dict[str, Any]]:
+    """Returns the brokers, which do not run yet, what they must show, and what clients hold."""
     subprocess.run(["tar", "-C", str(directory), "-xJf", str(archive)], check=True)
     expected = json.loads((directory / "expected.json").read_text(encoding="utf-8"))
     kind, held = Kind(**expected.pop("kind", KIND_OF_FIRST_RELEASE._asdict())), expected.pop("held", {})
@@ -141,14 +143,32 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool)
     for group in expected.get("queue groups", {}).values():
         if group["config"].get("deadLetterTopic"):
             group["config"]["maxDeliveries"] = DEFAULT_DELIVERIES
-    release, cluster = RELEASES[archive.parent.name], StoredCluster(directory, kind)
+    cluster = StoredCluster(directory, kind)
     cluster.demand_kind()
-    if restores := is_full and kind.has_segments:
+    return cluster, expected, held
+
+
+def demand_as_stored(expected: dict[str, Any], found: dict[str, Any]) -> None:
+    demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
+    demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
+
+
+def demand_previous_level(cluster: StoredCluster) -> None:
+    """An older cluster raises itself to this level, and none goes further before `finish`."""
+    level = cluster.api().call("ClusterService/GetUpgrade").get("featureLevel", 0)
+    demand(level == PREVIOUS.feature_level, f"the feature level is {level}, not that of {PREVIOUS.version}")
+
+
+def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool) -> str:
+    """Only a full check restores from the bucket, finishes the upgrade and compacts."""
+    cluster, expected, held = unpack(archive, directory)
+    kind = cluster.kind
+    if restores := is_full and any(cluster.bucket.rglob("*.manifest")):
         copy_backup(cluster)
     with cluster:
         found = start_and_look(cluster, held)
-        demand(not (wrong := list(differences(expected, found, ""))), f"{len(wrong)} differences: {'; '.join(wrong[:5])}")
-        demand(all(found[part].keys() == expected[part].keys() for part in ("topics", "groups")), "there is more than was stored")
+        demand_previous_level(cluster)
+        demand_as_stored(expected, found)
         if restores:
             demand_restorable(cluster, found)
         if kind.has_segments:
@@ -158,27 +178,55 @@ def check_archive(archive: pathlib.Path, directory: pathlib.Path, is_full: bool)
         if kind.has_mirror:
             # The source was down so far, so all that the mirror has shown came from the archive.
             with cluster.running_source() as source:
+                demand_previous_level(source)
                 demand_mirror_works(cluster, source)
                 if restores:
                     demand_cluster_restorable(source, found)
         written = {name: cluster.topic(cluster.api().call("TopicService/GetTopic", topic=name)["topic"])
                    for name in (*found.get("decoded", ()), *found.get("mirrored", ()))}
         demand_writable_and_equal(cluster, expected["topics"] | written)
-        level = cluster.api().call("ClusterService/GetUpgrade").get("featureLevel", 0)
-        demand(level == release.feature_level, f"the feature level has become {level}")
-        if level == 0:
-            growth = cluster.api().refusal("TopicService/UpdateTopic", topic={"topic": "plain", "partitions": 50}, updateMask="partitions")
-            demand(growth == "FEATURE_NOT_ENABLED", f"a growth at feature level 0: {growth or 'accepted'}")
+        demand_previous_level(cluster)
         cluster.stop()
-        demand(max(cluster.formats()) <= release.newest_format, f"the release cannot open the directories again: {cluster.formats()}")
+        if archive.parent.name == PREVIOUS.version:
+            demand(max(cluster.formats()) <= PREVIOUS.newest_format, f"the release cannot open the formats {cluster.formats()}")
         ending = "not restored or compacted"
         if is_full:
             cluster.launch()
-            ending = f"compaction removed {demand_compactable(cluster)}"
+            ending = f"{'the bucket was restored' if restores else 'there is no bucket'}; compaction removed {demand_compactable(cluster)}"
     count = sum(len(topic["records"]) for topic in expected["topics"].values())
     formats = " and ".join(map(str, sorted(kind.formats)))
     return (f"format {formats}: {count} records in {len(expected['topics'])} topics and {len(expected['groups'])} groups "
             f"are as stored; {ending}")
+
+
+def confirm_lost_disk(cluster: StoredCluster, broker: int) -> None:
+    """The steps of "Lost disk with fewer replicas" in docs/operations.md, which health leads to."""
+    def reports_missing_disk() -> bool:
+        return any(each["code"] == "DISK_MISSING" for each in cluster.api().call("ClusterService/GetClusterHealth").get("findings", []))
+
+    wait_until(reports_missing_disk, "health reports DISK_MISSING")
+    recover = "partitions", "unsafe-recover", "--lost", str(broker)
+    cluster.cli(*recover, "--confirm", cluster.json(*recover, "--dry-run")["confirm"], "--wait", "--timeout", "120s", timeout=150)
+
+
+def check_without_a_broker(archive: pathlib.Path, directory: pathlib.Path) -> str:
+    """A broker is gone for good before the upgrade. The others wait for it, until a broker with its id starts on an empty directory."""
+    cluster, expected, held = unpack(archive, directory)
+    *others, gone = cluster.ids
+    shutil.rmtree(directory / f"data-{gone}")
+    with cluster:
+        cluster.start(*others)
+        for broker in others:
+            demand_held_back(cluster, broker, f"waits for broker {gone}", "empty data directory")
+        cluster.start(gone)
+        # The topic "moved" has only two replicas, and one of them was there.
+        confirm_lost_disk(cluster, gone)
+        cluster.wait_ready()
+        cluster.wait_healthy()
+        demand_previous_level(cluster)
+        demand_as_stored(expected, cluster.contents(held))
+        demand_writable_and_equal(cluster, expected["topics"])
+    return f"the others waited for broker {gone}; after it had started empty, all was as stored"
 
 
 def passes(archive: pathlib.Path, work: Callable[[pathlib.Path, pathlib.Path], str]) -> bool:
@@ -200,8 +248,11 @@ def check(versions: list[str], in_full: list[str]) -> list[bool]:
     archives = {version: sorted(TOP.glob(f"testing/compat/{version}/data-*.tar.xz")) for version in versions}
     if not all(archives.values()):
         sys.exit("released data: FAILED: a release has no archive")
-    return [passes(archive, functools.partial(check_archive, is_full=version in in_full))
-            for version, some in archives.items() for archive in some]
+    results = [passes(archive, functools.partial(check_archive, is_full=version in in_full))
+               for version, some in archives.items() for archive in some]
+    if (first := next(iter(RELEASES))) in archives and first in in_full:
+        results += [passes(archive, check_without_a_broker) for archive in archives[first]]
+    return results
 
 
 def main() -> None:
@@ -211,7 +262,7 @@ def main() -> None:
             results = [passes(TOP / "testing/compat" / version / f"data-{name}.tar.xz", functools.partial(make_archive, kind=kind))
                        for name, kind in KINDS.items()]
         case ["check", "--quick"]:
-            results = check([*RELEASES], in_full=[*RELEASES][-1:])
+            results = check([*RELEASES], in_full=[PREVIOUS.version])
         case ["check", *versions] if set(versions) <= RELEASES.keys():
             results = check(versions or [*RELEASES], in_full=[*RELEASES])
         case _:

@@ -208,13 +208,6 @@ async function showsCommandsThatEncodeAndConfigure(user) {
   await user.sees('Mode READWRITE');
 }
 
-/** @type {Step} */
-async function saysWhatToDoBelowFeatureLevel3(user) {
-  await user.page.route(/GetServerInfo/, (route) => route.fulfill({ json: { features: ['queues'] } }));
-  await user.open('schemas');
-  await user.sees('almadia cluster upgrade finish');
-}
-
 module.exports = {
   main: [registersAndComparesVersions, decodesAndEncodesRecords, asksNothingAboutRecordsWithoutASchema],
   further: [
@@ -222,6 +215,5 @@ module.exports = {
     followsReferencesAndDeletesAnOddSubject,
     decodesAPlainTopicAndItsDeadLetters,
     showsCommandsThatEncodeAndConfigure,
-    saysWhatToDoBelowFeatureLevel3,
   ],
 };

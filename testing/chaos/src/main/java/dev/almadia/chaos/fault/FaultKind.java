@@ -2,6 +2,7 @@
 package dev.almadia.chaos.fault;
 
 import dev.almadia.chaos.site.Site;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -20,6 +21,12 @@ public interface FaultKind {
    * majority, which no guarantee covers.
    */
   boolean mayCostDisk();
+
+  /**
+   * How long the fault lasts, if that is longer than the usual seconds. Such a fault is never
+   * combined with another one, which would then last as long.
+   */
+  Optional<Duration> length();
 
   /**
    * Draws the target and severity.

@@ -2,19 +2,30 @@
 package dev.almadia.chaos.fault;
 
 import dev.almadia.chaos.site.Site;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** One row of a fault table. */
-record Kind(String name, String text, Need need, Drawing drawing, boolean mayCostDisk)
+record Kind(
+    String name,
+    String text,
+    Need need,
+    Drawing drawing,
+    boolean mayCostDisk,
+    Optional<Duration> length)
     implements FaultKind {
   Kind(String name, String text, Need need, Drawing drawing) {
-    this(name, text, need, drawing, false);
+    this(name, text, need, drawing, false, Optional.empty());
   }
 
   /** Marks a fault after which a broker may need an empty disk. */
   Kind withDiskAtRisk() {
-    return new Kind(name, text, need, drawing, true);
+    return new Kind(name, text, need, drawing, true, length);
+  }
+
+  Kind withLength(Duration fixed) {
+    return new Kind(name, text, need, drawing, mayCostDisk, Optional.of(fixed));
   }
 
   /** Checks that a site supports the fault. */

@@ -3,6 +3,7 @@ package dev.almadia.chaos.fault;
 
 import dev.almadia.chaos.site.Site;
 import dev.almadia.chaos.site.StoreServer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -18,6 +19,9 @@ final class StoreFaults {
   static List<FaultKind> all() {
     return List.of(
         new Kind("store-stop", "the object store is killed", SERVER, StoreFaults::stop),
+        new Kind(
+                "store-outage", "the object store is down for 5 minutes", SERVER, StoreFaults::stop)
+            .withLength(Duration.ofMinutes(5)),
         new Kind("store-slow", "the object store answers late", SERVER, StoreFaults::slow),
         new Kind(
             "store-cut",

@@ -263,7 +263,8 @@ final class EpisodeRun {
     long fromNanos = System.nanoTime();
     double from = stage.seconds().getAsDouble();
     List<Attempt> attempts = begin(faults);
-    Thread.sleep(random.nextLong(HOLD_MILLIS_MIN, HOLD_MILLIS_MAX));
+    Duration usual = Duration.ofMillis(random.nextLong(HOLD_MILLIS_MIN, HOLD_MILLIS_MAX));
+    Thread.sleep(faults.getFirst().length().orElse(usual));
     List<Attempt> backwards = new ArrayList<>(attempts);
     Collections.reverse(backwards);
     List<Fault> unhealed = new ArrayList<>();

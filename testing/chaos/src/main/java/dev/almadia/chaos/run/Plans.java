@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The built-in plans, and the parser for plan files. */
 public final class Plans {
@@ -82,9 +83,9 @@ public final class Plans {
               5),
           new ChaosPlan(
               "ci",
-              "15 minutes or more: a selection of faults, all workloads",
+              "20 minutes or more: a selection of faults, all workloads",
               3,
-              CI_FAULTS,
+              Stream.concat(CI_FAULTS.stream(), Stream.of("store-outage")).toList(),
               List.of(),
               0,
               45,
@@ -95,7 +96,7 @@ public final class Plans {
               0),
           new ChaosPlan(
               "ci-in-turn",
-              "ten minutes: the faults of ci one after the other, in one episode",
+              "ten minutes: the short faults of ci one after the other, in one episode",
               3,
               CI_FAULTS,
               List.of(),

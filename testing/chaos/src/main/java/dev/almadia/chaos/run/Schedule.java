@@ -97,6 +97,9 @@ final class Schedule {
     int wanted = Math.min(left.size(), 1 + random.nextInt(plan.faultsAtOnce()));
     while (drawn.size() < wanted && !left.isEmpty()) {
       FaultKind next = left.remove(random.nextInt(left.size()));
+      if (next.length().isPresent()) {
+        return List.of(next);
+      }
       drawn.add(next);
       if (next.mayCostDisk()) {
         left.removeIf(FaultKind::mayCostDisk);

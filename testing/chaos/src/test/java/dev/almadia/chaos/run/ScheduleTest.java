@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.chaos.fault.FaultKind;
 import dev.almadia.chaos.fault.FaultKinds;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -66,6 +67,25 @@ class ScheduleTest {
     }
 
     assertThat(seen).containsAll(kinds);
+  }
+
+  @Test
+  void theLongOutageOfTheStoreIsInCiButNotInTheGate() {
+    assertThat(FaultKinds.named("store-outage").orElseThrow().length())
+        .contains(Duration.ofMinutes(5));
+    assertThat(Plans.all())
+        .filteredOn(plan -> plan.faults().contains("store-outage"))
+        .extracting(ChaosPlan::name)
+        .containsExactly("ci");
+  }
+
+  @Test
+  void aLongFaultIsNeverCombinedWithAnother() {
+    ChaosPlan mixed = Plans.named("mixed").orElseThrow().withMinutes(1_000);
+    assertThat(all(mixed, 7))
+        .filteredOn(next -> next.faults().stream().anyMatch(kind -> kind.length().isPresent()))
+        .isNotEmpty()
+        .allMatch(next -> next.faults().size() == 1);
   }
 
   @Test
