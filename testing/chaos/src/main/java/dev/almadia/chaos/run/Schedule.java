@@ -89,10 +89,10 @@ final class Schedule {
   }
 
   private List<FaultKind> draw(SplittableRandom random) {
-    List<FaultKind> drawn = new ArrayList<>();
     if (random.nextDouble() < plan.calmShare()) {
-      return drawn;
+      return List.of();
     }
+    List<FaultKind> drawn = new ArrayList<>();
     List<FaultKind> left = new ArrayList<>(kinds);
     int wanted = Math.min(left.size(), 1 + random.nextInt(plan.faultsAtOnce()));
     while (drawn.size() < wanted && !left.isEmpty()) {
@@ -105,6 +105,6 @@ final class Schedule {
         left.removeIf(FaultKind::mayCostDisk);
       }
     }
-    return drawn;
+    return List.copyOf(drawn);
   }
 }
