@@ -127,7 +127,7 @@ class Pod:
         variables = {name: self.mount(container, value) for name, value in self.variables(container).items()}
         words = container.get("command", ENTRYPOINT) + container.get("args", [])
         command = [self.mount(container, expand(word, variables)) for word in words]
-        for word in command + variables.get("ALMADIA_NEWER_OPTIONS", "").split():
+        for word in command:
             demand("listen=" not in word or word.count(f"={self.ip}:") == word.count(":") > 0, f"{word} is not the pod's loopback address")
             demand("=data=" not in word or str(self.node.directory) in word, f"{word} is not on a volume")
         self.running = container

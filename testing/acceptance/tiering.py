@@ -85,6 +85,19 @@ def check_logs(cluster: Cluster, allowed: str = "\0") -> None:
         demand(not errors, f"{log}: {errors[:3]}")
 
 
+def demand_stopped_store_named(cluster: Cluster, store: Store, topic: str) -> None:
+    """A reader says why it gets no records. Nobody may have read the topic yet, because brokers cache what they fetch."""
+    said = cluster.directory / "stopped-store.err"
+    store.stop()
+    with open(said, "wb") as err:
+        reader = cluster.popen("consume", topic, *WHOLE, stdout=subprocess.PIPE, stderr=err)
+    cluster.helpers.append(reader)
+    wait_until(lambda: b"object store" in said.read_bytes(), "a reader names the stopped object store")
+    reader.kill()
+    demand(not (got := reader.communicate()[0]), f"a read from the stopped store has returned {got[:20]}")
+    store.start()
+
+
 def tiering(cluster: Cluster, args: argparse.Namespace) -> str:
     store = Store(cluster)
     kafka = start(cluster, store.settings())
@@ -92,6 +105,7 @@ def tiering(cluster: Cluster, args: argparse.Namespace) -> str:
     cluster.cli("produce", "orders", "--file", lines(cluster, 20_000, 200))
     Client(cluster, 1).commit("billing", "orders", 7)
     await_uploaded(cluster, "orders")
+    demand_stopped_store_named(cluster, store, "orders")
     records = read(cluster, "orders")
     written = (cluster.directory / "records").read_text().split()
     demand(sorted(line.split()[2] for line in records) == sorted(written), "the topic differs from its input")
