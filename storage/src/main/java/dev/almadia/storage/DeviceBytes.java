@@ -62,7 +62,7 @@ final class DeviceBytes {
   /** Whether the device delivers the page with this byte now. */
   static boolean isReadable(Path path, long position) {
     try {
-      return DirectReads.fill(path, position, ByteBuffer.allocate(1));
+      return UncachedReads.fill(path, position, ByteBuffer.allocate(1));
     } catch (IOException e) {
       return false;
     }
@@ -70,9 +70,9 @@ final class DeviceBytes {
 
   private boolean fillFromAnywhere(long position, ByteBuffer into) throws IOException {
     try {
-      return DirectReads.fill(path, position, into);
+      return UncachedReads.fill(path, position, into);
     } catch (IOException e) {
-      return DirectReads.fillCached(path, position, into);
+      return UncachedReads.fillCached(path, position, into);
     }
   }
 

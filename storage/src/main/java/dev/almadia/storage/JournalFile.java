@@ -51,9 +51,9 @@ record JournalFile(Path folder, long number) {
   /** Fills a buffer from the device, under either name. Returns false if the file ends earlier. */
   boolean readUncached(long position, ByteBuffer into) throws IOException {
     try {
-      return DirectReads.fill(path(), position, into);
+      return UncachedReads.fill(path(), position, into);
     } catch (NoSuchFileException e) {
-      return DirectReads.fill(payloadPath(), position, into);
+      return UncachedReads.fill(payloadPath(), position, into);
     }
   }
 

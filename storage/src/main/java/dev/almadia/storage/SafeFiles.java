@@ -146,7 +146,7 @@ final class SafeFiles {
 
   /** Opens a file for direct writes, which must cover whole blocks, in the file and in memory. */
   static FileChannel openForDirectWrites(Path file) throws IOException {
-    return FileChannel.open(file, StandardOpenOption.WRITE, DirectReads.DIRECT);
+    return FileChannel.open(file, StandardOpenOption.WRITE, UncachedReads.DIRECT);
   }
 
   /** Whether this directory supports direct I/O for writes. */

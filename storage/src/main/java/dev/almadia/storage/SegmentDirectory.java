@@ -155,7 +155,7 @@ public final class SegmentDirectory implements SegmentFiles {
   @Override
   public byte[] readUncached(long groupId, String name, long position, int length) {
     ByteBuffer bytes = ByteBuffer.allocate(length);
-    read(pathOf(groupId, name, SUFFIX), file -> DirectReads.fill(file, position, bytes));
+    read(pathOf(groupId, name, SUFFIX), file -> UncachedReads.fill(file, position, bytes));
     return bytes.array();
   }
 

@@ -22,7 +22,7 @@ class ShortReadTest {
   }
 
   private static boolean fill(long fileBytes) throws IOException {
-    return DirectReads.fillInPages(
+    return UncachedReads.fillInPages(
         ShortReadTest::readWithBadSecondPage, fileBytes, 0, ByteBuffer.allocate(3 * PAGE));
   }
 

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /** Reads from the device and leaves the page cache as it is, where the file system allows that. */
-final class DirectReads {
+final class UncachedReads {
   /** Opens a file with O_DIRECT. */
   static final OpenOption DIRECT = findDirectOption();
 
@@ -24,7 +24,7 @@ final class DirectReads {
           ByteBuffer.allocateDirect(PIECE_BYTES + 2 * Journal.PAGE_BYTES)
               .alignedSlice(Journal.PAGE_BYTES));
 
-  private DirectReads() {}
+  private UncachedReads() {}
 
   /** If the code named the JDK's class, javac would give a warning that nothing suppresses. */
   private static OpenOption findDirectOption() {
