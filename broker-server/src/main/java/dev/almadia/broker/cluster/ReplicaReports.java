@@ -352,8 +352,7 @@ final class ReplicaReports {
           .setLogStartOffset(view.logStartOffset())
           .setHighWatermark(view.highWatermark())
           .addAllInSyncReplicaIds(view.role() == Role.LEADER ? view.inSync() : List.of())
-          .setUnstableOffsets(partitions.get(raftGroup).unstableOffsets(view))
-          .setUnsentStateBytes(context.raft().unsentStateBytes(raftGroup));
+          .setUnstableOffsets(partitions.get(raftGroup).unstableOffsets(view));
       partitions.get(raftGroup).segments().damage().stream()
           .limit(RANGES_MAX - report.getDamageCount())
           .forEach(report::addDamage);

@@ -3,11 +3,8 @@ package dev.almadia.broker.cluster;
 
 import com.google.common.primitives.Ints;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
-import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.ReadSegmentRequest;
 import dev.almadia.internal.v1.ReadSegmentResponse;
@@ -21,9 +18,6 @@ import java.util.concurrent.CompletableFuture;
 public final class StateTransfers {
   /** The size of a piece. A checkpoint above it is large. */
   public static final int PIECE_BYTES = 1 << 20;
-
-  /** Leaves room in a message between brokers for the rest of the frame. */
-  private static final int MESSAGE_BYTES_MAX = GrpcServers.INTERNAL_MESSAGE_BYTES_MAX - (64 << 10);
 
   private static final long CALL_MS = 10_000;
 
@@ -41,9 +35,7 @@ public final class StateTransfers {
                     Forwarder.Effect.READ,
                     broker.deadlineAfter(CALL_MS))
                 .thenApply(response -> response.getPiece().asReadOnlyByteBuffer()),
-        () -> Features.isUsed(Feature.LARGE_STATES, broker.image()),
-        pieceBytes,
-        MESSAGE_BYTES_MAX);
+        pieceBytes);
   }
 
   private static ReadSegmentRequest request(long raftGroupId, StateName name, int position) {

@@ -299,11 +299,7 @@ public final class TopicRestores {
           report.addAllHistories(
               cluster.histories(all.stream().map(one -> one.report.getHistoriesList())));
           Pins pins =
-              new Pins(
-                  bucket.keys(),
-                  cluster.clusterId(),
-                  all.stream().map(Planned::pin).toList(),
-                  Features.isUsed(Feature.PINNED_RESTORES, context.image()));
+              new Pins(bucket.keys(), cluster.clusterId(), all.stream().map(Planned::pin).toList());
           return new Plan(create, pins, all.stream().map(Planned::end).toList(), report.build());
         });
   }

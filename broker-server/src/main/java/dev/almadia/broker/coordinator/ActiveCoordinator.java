@@ -105,34 +105,18 @@ final class ActiveCoordinator {
   }
 
   /** Logs a refusal for lack of room, because Kafka's responses carry no explanation. */
-  void warnIfFull(
-      CoordinatorMachine machine, KafkaGroupRequest request, KafkaGroupResponse response) {
+  void warnIfFull(KafkaGroupRequest request, KafkaGroupResponse response) {
     boolean isCommit = response.getError() == GroupCode.INVALID_COMMIT_OFFSET_SIZE.number();
     boolean isMember = response.getError() == GroupCode.COORDINATOR_NOT_AVAILABLE.number();
     if ((!isCommit && !isMember) || clockMs.getAsLong() < nextWarningMs) {
       return;
     }
     nextWarningMs = clockMs.getAsLong() + WARNING_INTERVAL_MS;
-    String group = request.getGroup();
-    if (request.hasPrincipal()) {
-      LOG.warn(
-          "Kafka group '{}' has no room for more offsets. The limits are {} offsets and {} KiB for a group, and the broker's memory, which 'almadia cluster health' shows. Delete unused groups or offsets, or shorten their metadata",
-          SafeText.of(group),
-          FrozenLimits.PARTITIONS_OF_GROUP_MAX,
-          FrozenLimits.KAFKA_COMMIT_BYTES_MAX >> 10);
-      return;
-    }
     LOG.warn(
-        "Coordinator {} has no room for more {} of Kafka group '{}'. Its {} groups take {} KiB. The limits are {} KiB and {}. Delete unused groups or offsets, or shorten their metadata",
-        raftGroupId - MetadataImage.FIRST_COORDINATOR_RAFT_GROUP,
-        isCommit ? "offsets" : "members",
-        SafeText.of(group),
-        machine.groupCount(),
-        machine.groupBytes() >> 10,
-        (isCommit ? FrozenLimits.KAFKA_COMMIT_BYTES_MAX : FrozenLimits.KAFKA_JOIN_BYTES_MAX) >> 10,
-        isCommit
-            ? FrozenLimits.PARTITIONS_OF_GROUP_MAX + " offsets of a group"
-            : FrozenLimits.GROUPS_OF_COORDINATOR_MAX + " groups");
+        "Kafka group '{}' has no room for more offsets. The limits are {} offsets and {} KiB for a group, and the broker's memory, which 'almadia cluster health' shows. Delete unused groups or offsets, or shorten their metadata",
+        SafeText.of(request.getGroup()),
+        FrozenLimits.PARTITIONS_OF_GROUP_MAX,
+        FrozenLimits.KAFKA_COMMIT_BYTES_MAX >> 10);
   }
 
   /** Notes a reconciliation at this time. Returns true if the caller has to schedule it. */

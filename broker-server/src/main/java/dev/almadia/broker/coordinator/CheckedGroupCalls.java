@@ -141,9 +141,6 @@ final class CheckedGroupCalls {
                   .map(one -> one.getGroups(one.getGroupsCount() - 1).getGroup())
                   .min(Comparator.naturalOrder());
           completeUntil.ifPresent(last -> listing.groups().tailMap(last, false).clear());
-          // Coordinators of earlier versions send all their groups.
-          listing.groups().headMap(request.getAfter(), true).clear();
-          listing.groups().keySet().removeIf(name -> !name.contains(request.getFilter()));
           return completeUntil.isEmpty() || listing.groups().size() > count
               ? CompletableFuture.completedFuture(listing)
               : readAll(request, deadline);

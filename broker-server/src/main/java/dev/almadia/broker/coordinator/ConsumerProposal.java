@@ -118,7 +118,7 @@ final class ConsumerProposal implements Proposal {
 
   private void end(KafkaGroupResponse response) {
     if (machine != null) {
-      coordinator.warnIfFull(machine, request, response);
+      coordinator.warnIfFull(request, response);
       coordinator.renewLease(
           request.getGroup(),
           machine.consumer(request.getGroup(), request.getSender().getMemberId()));

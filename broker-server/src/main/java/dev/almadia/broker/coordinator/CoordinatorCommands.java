@@ -5,8 +5,6 @@ import dev.almadia.broker.coordinator.core.Admission;
 import dev.almadia.broker.coordinator.core.CoordinatorMachine;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReplicatedCommands;
@@ -50,9 +48,7 @@ public record CoordinatorCommands(BrokerContext broker) {
               @Override
               public @Nullable EntryDraft draft(Place place, StateMachine state) {
                 CoordinatorMachine machine = (CoordinatorMachine) state;
-                admission =
-                    machine.admit(
-                        command.apply(machine, place.nowMs()), broker.image().featureLevel());
+                admission = machine.admit(command.apply(machine, place.nowMs()));
                 return admission.draft(place.nextOffset(), place.lastMaxTimestampMs());
               }
 
@@ -79,9 +75,5 @@ public record CoordinatorCommands(BrokerContext broker) {
               }
             });
     return result;
-  }
-
-  static boolean hasOwners(BrokerContext broker) {
-    return Features.isUsed(Feature.OWNERS, broker.image());
   }
 }

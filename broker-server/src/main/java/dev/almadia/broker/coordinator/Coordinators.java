@@ -6,9 +6,6 @@ import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.routing.Async;
@@ -85,10 +82,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
 
   @Override
   public CompletableFuture<GroupResult> change(GroupCommand command, @Nullable Deadline deadline) {
-    return Async.inCall(
-            Async.ifAccepted(
-                LongNames.checkGroup(command.getGroup(), broker.image()), ok -> ensureTopic()),
-            there -> sendChange(command, deadline))
+    return Async.inCall(ensureTopic(), there -> sendChange(command, deadline))
         .thenApply(ChangeGroupResponse::getResult);
   }
 
@@ -99,11 +93,8 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
       return Async.refused(noCoordinator(0));
     }
     int number = numberOf(command.getGroup());
-    // A leader of an earlier version would append a field that it does not know.
-    GroupCommand sent =
-        CoordinatorCommands.hasOwners(broker) ? command : command.toBuilder().clearOwner().build();
     ChangeGroupRequest request =
-        ChangeGroupRequest.newBuilder().setCoordinator(number).setCommand(sent).build();
+        ChangeGroupRequest.newBuilder().setCoordinator(number).setCommand(command).build();
     return call(
         number,
         CoordinatorServiceGrpc.getChangeGroupMethod(),
@@ -217,14 +208,7 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
 
   @Override
   public CompletableFuture<KafkaGroupResponse> send(KafkaGroupRequest request) {
-    return Async.ifAccepted(
-        Features.check(
-                request.hasConsumerHeartbeat() || request.hasConfigure()
-                    ? Feature.KAFKA_CONSUMER_PROTOCOL
-                    : Feature.KAFKA,
-                broker.image())
-            .then(ok -> LongNames.checkGroup(request.getGroup(), broker.image())),
-        enabled -> Async.inCall(ensureTopic(), there -> sendKafka(request)));
+    return Async.inCall(ensureTopic(), there -> sendKafka(request));
   }
 
   private CompletableFuture<KafkaGroupResponse> sendKafka(KafkaGroupRequest request) {
@@ -232,10 +216,9 @@ final class Coordinators implements GroupCalls, KafkaGroupCalls {
       return Async.refused(noCoordinator(0));
     }
     int number = numberOf(request.getGroup());
-    KafkaGroupRequest.Builder sent = request.toBuilder().setCoordinator(number).clearPrincipal();
-    if (CoordinatorCommands.hasOwners(broker)) {
-      sent.setPrincipal(request.getPrincipal());
-    }
+    // A coordinator of 0.6.0 applies a fixed limit of bytes unless the principal is present.
+    KafkaGroupRequest.Builder sent =
+        request.toBuilder().setCoordinator(number).setPrincipal(request.getPrincipal());
     return call(
         number,
         CoordinatorServiceGrpc.getKafkaGroupMethod(),

@@ -7,8 +7,6 @@ import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -91,7 +89,7 @@ public final class ForcedOffsets {
 
   /**
    * Kafka's clients commit longer metadata (notes) than a reset takes, so a copy is used then. With
-   * members, and below feature level 3, such notes are left out.
+   * members, such notes are left out.
    */
   private static GroupCommand.Builder commandOf(
       GroupRecord group, List<OffsetToCommit> offsets, MetadataImage image) {
@@ -107,9 +105,7 @@ public final class ForcedOffsets {
         reset.getOffsetsBuilderList().stream()
             .filter(offset -> offset.getNote().length() > FrozenLimits.NOTE_CHARS_MAX)
             .toList();
-    if (!tooLong.isEmpty()
-        && group.getMembersCount() == 0
-        && Features.isUsed(Feature.MIRRORS, image)) {
+    if (!tooLong.isEmpty() && group.getMembersCount() == 0) {
       return GroupCommand.newBuilder()
           .setCopy(
               CopyOffsets.newBuilder()

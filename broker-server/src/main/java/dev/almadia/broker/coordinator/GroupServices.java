@@ -26,24 +26,28 @@ public final class GroupServices {
   private final Coordinators calls;
   private final Coordinators localCalls;
 
-  /** Begins to look after the groups whose coordinators this broker will lead. */
-  public GroupServices(
-      ControlParts parts,
+  /**
+   * What the coordinators use.
+   *
+   * @param confirmations whom a coordinator asks before it holds the offsets of a Kafka transaction
+   */
+  public record Parts(
       CoordinatorMachines machines,
       CoordinatorTopic topic,
       PositionLookup offsets,
-      long groupExpiryMs) {
-    local = new LocalCoordinators(parts.context(), machines, groupExpiryMs);
-    lagWatch = new LagWatch(parts.context(), local, new GroupLags(offsets), parts.load());
-    calls = new Coordinators(parts, local, lagWatch, topic, Hop.PROXY);
-    localCalls = new Coordinators(parts, local, lagWatch, topic, Hop.DIRECT);
+      KafkaConfirmations confirmations) {}
+
+  /** Begins to look after the groups whose coordinators this broker will lead. */
+  public GroupServices(ControlParts control, Parts parts, long groupExpiryMs) {
+    local =
+        new LocalCoordinators(
+            control.context(), parts.machines(), parts.confirmations(), groupExpiryMs);
+    lagWatch =
+        new LagWatch(control.context(), local, new GroupLags(parts.offsets()), control.load());
+    calls = new Coordinators(control, local, lagWatch, parts.topic(), Hop.PROXY);
+    localCalls = new Coordinators(control, local, lagWatch, parts.topic(), Hop.DIRECT);
     local.start();
     lagWatch.start();
-  }
-
-  /** Sets whom a coordinator asks before it holds the offsets of a Kafka transaction. */
-  public void confirmWith(KafkaConfirmations confirmations) {
-    local.confirmWith(confirmations);
   }
 
   public GroupCalls calls() {

@@ -29,7 +29,6 @@ final class KafkaProposal implements Proposal {
   private final KafkaGroupRequest request;
   private final CompletableFuture<KafkaGroupResponse> answer = new CompletableFuture<>();
 
-  private @Nullable CoordinatorMachine machine;
   private KafkaCoordinator.@Nullable Step step;
   private @Nullable Admission admission;
 
@@ -61,7 +60,7 @@ final class KafkaProposal implements Proposal {
     if (place.term() != coordinator.term()) {
       return null;
     }
-    machine = (CoordinatorMachine) state;
+    CoordinatorMachine machine = (CoordinatorMachine) state;
     if (ConsumerProposal.takes(request, machine)) {
       consumer = new ConsumerProposal(broker, coordinator, withJoinTime(place.nowMs()), answer);
       return consumer.draft(place, state);
@@ -88,11 +87,11 @@ final class KafkaProposal implements Proposal {
             .setTimeMs(place.nowMs())
             .setKafka(change.setMetadataRevision(broker.image().revision()))
             .build();
-    return machine.admit(command, broker.image().featureLevel());
+    return machine.admit(command);
   }
 
   private void reply(KafkaGroupResponse response) {
-    coordinator.warnIfFull(Objects.requireNonNull(machine), request, response);
+    coordinator.warnIfFull(request, response);
     answer.complete(response);
   }
 

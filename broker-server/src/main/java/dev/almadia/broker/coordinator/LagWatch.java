@@ -86,7 +86,7 @@ final class LagWatch {
         lag = ofDormant(group);
       }
       if (lag != null) {
-        ListedLags.put(complete, place, lag);
+        complete.putLagsByPlace(place, lag);
       }
     }
     return complete.build();

@@ -13,8 +13,6 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
@@ -87,18 +85,20 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   private final long groupExpiryMs;
   private final CoordinatorMachines machines;
   private final CoordinatorCommands commands;
+  private final KafkaConfirmations confirmations;
 
   /** The coordinators with a confirmed leader on this broker, by Raft group. */
   private final Map<Long, ActiveCoordinator> active = new ConcurrentHashMap<>();
 
-  // Set once, before the broker serves. The transaction services are built after this class.
-  private KafkaConfirmations confirmations =
-      (sender, participant, index) -> Async.refused(noLeader(participant).error());
-
-  LocalCoordinators(BrokerContext broker, CoordinatorMachines machines, long groupExpiryMs) {
+  LocalCoordinators(
+      BrokerContext broker,
+      CoordinatorMachines machines,
+      KafkaConfirmations confirmations,
+      long groupExpiryMs) {
     this.groupExpiryMs = groupExpiryMs;
     this.broker = broker;
     this.machines = machines;
+    this.confirmations = confirmations;
     this.commands = new CoordinatorCommands(broker);
   }
 
@@ -107,10 +107,6 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
     machines.listen(this);
     Loop.every("the reconciliation of groups", broker.timers(), RECONCILE_MS, this::reconcileAll)
         .start();
-  }
-
-  void confirmWith(KafkaConfirmations coordinators) {
-    confirmations = coordinators;
   }
 
   private void reconcileAll() {
@@ -192,7 +188,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   }
 
   private GroupExpiry expiry() {
-    return groupExpiryMs > 0 && Features.isUsed(Feature.GROUP_EXPIRY, broker.image())
+    return groupExpiryMs > 0
         ? new GroupExpiry(groupExpiryMs, broker.agingMillis(groupExpiryMs))
         : GroupExpiry.OFF;
   }
@@ -230,7 +226,7 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
   private void expireTransactions(
       long coordinator, CoordinatorMachine machine, GroupReconciler.Now now) {
     TransactionTable table = machine.transactions();
-    boolean isShort = CoordinatorCommands.hasOwners(broker) && machine.isShortOfOutcomes();
+    boolean isShort = machine.isShortOfOutcomes();
     long deadlineMs = table.kafka().deadlineMs();
     long timeMs =
         deadlineMs == Long.MAX_VALUE && !isShort && !table.hasOverdueOutcomes(Long.MAX_VALUE)

@@ -2,12 +2,8 @@
 package dev.almadia.broker.coordinator;
 
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.internal.v1.FoundPlace;
 import dev.almadia.v1.OffsetChange;
@@ -19,16 +15,6 @@ import org.jspecify.annotations.Nullable;
 /** Computes the target offsets of a reset. Stateless. */
 final class OffsetChanges {
   private OffsetChanges() {}
-
-  /**
-   * Refuses a request id until the cluster supports it. Older coordinators would ignore the id and
-   * reset twice.
-   */
-  static Decision<Ok> checkRequestId(ResetOffsetsRequest request, MetadataImage image) {
-    return request.getRequestId().isEmpty()
-        ? Decision.ok()
-        : Features.check(Feature.RESET_REQUEST_IDS, image);
-  }
 
   /**
    * The position for the partition's leader to resolve.

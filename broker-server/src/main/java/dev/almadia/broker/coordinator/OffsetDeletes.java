@@ -6,8 +6,6 @@ import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaGroup;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -27,7 +25,6 @@ record OffsetDeletes(BrokerContext broker, CheckedGroupCalls groups) {
   CompletableFuture<DeleteOffsetsResponse> delete(DeleteOffsetsRequest request, CallContext call) {
     CheckedGroupCalls.checkName("group", request.getGroup());
     RedriveGroups.checkOrdinary(request.getGroup(), broker.image()).require();
-    Features.check(Feature.KAFKA, broker.image()).require();
     groups.show(List.of(request.getTopic()));
     return new TopicLookup(broker)
         .find(request.getTopic(), call)

@@ -77,7 +77,6 @@ final class OffsetResets {
     check(request);
     RedriveGroups.checkOrdinary(request.getGroup(), broker.image()).require();
     groups.show(request.getTopicsList());
-    OffsetChanges.checkRequestId(request, broker.image()).require();
     boolean isNew = request.getTopicsCount() > 0 || request.hasFromGroup();
     CompletableFuture<GroupRecord> group =
         isNew

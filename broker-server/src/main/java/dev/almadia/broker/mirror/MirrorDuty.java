@@ -147,7 +147,7 @@ final class MirrorDuty implements LeaderDuties.Duty {
   private long upToDateMs(MirrorState applied, GroupView view) {
     return applied.getWriteOffset() == view.highWatermark() && applied.getCaughtUpMs() > 0
         ? applied.getCaughtUpMs()
-        : partition.trims().log(view).batches().at(view.highWatermark() - 1).appendTimeMs();
+        : partition.batches().log(view).batches().at(view.highWatermark() - 1).appendTimeMs();
   }
 
   private void begin(MirrorState state) {

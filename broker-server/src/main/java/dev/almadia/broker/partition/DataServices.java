@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.produce.CheckedTopics;
 import dev.almadia.broker.partition.produce.DataLimits;
 import dev.almadia.broker.partition.produce.DeleteProducersHandler;
 import dev.almadia.broker.partition.produce.GrownTopics;
+import dev.almadia.broker.partition.produce.HandleChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
 import dev.almadia.broker.partition.produce.OpenProducerHandler;
 import dev.almadia.broker.partition.produce.PartitionAppender;
@@ -48,7 +49,6 @@ import dev.almadia.internal.v1.OpaqueProduceStreamRequest;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpeningServiceGrpc;
 import dev.almadia.internal.v1.PlaceServiceGrpc;
-import dev.almadia.internal.v1.TransactionHandle;
 import dev.almadia.v1.ProduceStreamResponse;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -56,9 +56,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BiFunction;
 
 /**
  * Wires ProducerService and ConsumerService, which a broker serves on its public and internal
@@ -67,14 +65,16 @@ import java.util.function.BiFunction;
 public final class DataServices implements AutoCloseable {
   private static final long TICK_MS = 100;
 
+  /** What other services check before a write is appended. */
+  public record Checks(
+      HandleChecks handles, KafkaConfirmations confirmations, SchemaChecks schemas) {}
+
   private final BrokerContext broker;
   private final DataLimits limits;
-  private final PartitionAppender writer;
   private final ProduceHandler producing;
   private final OpenProducerHandler openings;
   private final ProducerQueries queries;
   private final DeleteProducersHandler deletions;
-  private final CheckedTopics checked;
   private final SealCalls seals;
   private final ProduceStreamContext streaming;
   private final FetchHandler fetches;
@@ -89,18 +89,20 @@ public final class DataServices implements AutoCloseable {
       Leaders leaders,
       LocalPartitions partitions,
       DataLimits limits,
-      SharedPolls.Limits pollLimits) {
+      SharedPolls.Limits pollLimits,
+      Checks checks) {
     this.broker = leaders.broker();
     this.limits = limits;
     TopicLookup topics = new TopicLookup(broker);
     OffsetLookup lookup = new OffsetLookup(broker, partitions);
     ByteBudget budget = new ByteBudget(limits.produceBytesMax());
-    writer = new PartitionAppender(leaders, partitions);
+    var writer =
+        new PartitionAppender(leaders, partitions, checks.handles(), checks.confirmations());
     seals = new SealCalls(leaders, partitions, topics);
     openings = new OpenProducerHandler(leaders, partitions, topics, seals);
     queries = new ProducerQueries(leaders, partitions, topics);
     deletions = new DeleteProducersHandler(leaders, partitions, topics);
-    checked = new CheckedTopics(broker, queries);
+    var checked = new CheckedTopics(broker, queries, checks.schemas());
     var router = new BatchRouter(leaders, new GrownTopics(seals, openings), checked);
     producing = new ProduceHandler(broker, topics, writer, budget, router);
     streaming =
@@ -146,10 +148,6 @@ public final class DataServices implements AutoCloseable {
     return List.of(producer(), consumer(consumes, compaction));
   }
 
-  public LocalPartitions partitions() {
-    return reads.partitions();
-  }
-
   /** Reads for the sessions of other services. */
   public PartitionReads reads() {
     return reads;
@@ -170,7 +168,7 @@ public final class DataServices implements AutoCloseable {
     return List.of(
         opening(),
         kafka.forBrokers(),
-        new SharedPollHandler(reads, fetches).definition(),
+        SharedPollHandler.definition(),
         ServerServiceDefinition.builder(PlaceServiceGrpc.getServiceDescriptor())
             .addMethod(
                 PlaceServiceGrpc.getFindPlacesMethod(),
@@ -255,21 +253,5 @@ public final class DataServices implements AutoCloseable {
         .addMethod(DataMethods.RESOLVE, Answers.unary(reads.offsets()::resolve))
         .addMethod(DataMethods.GET_LATEST, Answers.unary(compaction::latest))
         .build();
-  }
-
-  /** Sets the check that a transaction's handle must pass before records are staged with it. */
-  public void checkHandlesWith(
-      BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> check) {
-    writer.checkHandlesWith(check);
-  }
-
-  /** Sets who compares the records of checked topics with their schemas. */
-  public void checkSchemasWith(SchemaChecks checks) {
-    checked.checkWith(checks);
-  }
-
-  /** Sets whom a partition asks before it opens a Kafka transaction. */
-  public void confirmWith(KafkaConfirmations confirmations) {
-    writer.confirmWith(confirmations);
   }
 }

@@ -187,7 +187,7 @@ final class DeadLetters {
             request -> {
               CallRights eachTry =
                   broker.access().follow(Caller.SYSTEM, () -> rights.checkDeadLetter(queue));
-              // The right may have gone during the read and the step.
+              // Checks again, because the writer's permission may have been revoked meanwhile.
               rights.checkDeadLetter(queue).require();
               return transactions.produceAtomic(
                   request.value(), CALL.in(Context.ROOT.withValue(CallRights.KEY, eachTry)));

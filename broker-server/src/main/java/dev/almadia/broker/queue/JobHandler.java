@@ -107,8 +107,7 @@ final class JobHandler {
   /** It is not repeated after a lost answer, because it could end the next worker's lease. */
   CompletableFuture<ChangeJobResponse> change(ChangeJobRequest request, CallContext call) {
     return Async.ifAccepted(
-            QueueChecks.check(request)
-                .then(ok -> Features.check(Feature.JOB_CONTROL, broker.image())),
+            QueueChecks.check(request),
             ok ->
                 lookup.find(
                     request.getGroup(), request.getTopic(), List.of(request.getPartition()), call))

@@ -54,9 +54,6 @@ final class LetterHandler {
   /** The redrives of one group that run or wait. */
   private static final int TURNS_MAX = 32;
 
-  /** A broker that supports this feature level has RedriveDeadLetters. */
-  private static final int LEVEL_WITH_CALL = 3;
-
   /** What a redrive uses. */
   record Parts(
       BrokerContext broker,
@@ -125,7 +122,7 @@ final class LetterHandler {
               .store
               .open(request.getGroup(), topic)
               .thenCompose(log -> list(log, request))
-              // The right may have gone during the reads.
+              // Checks again, because the caller's permission may have been revoked meanwhile.
               .thenApply(page -> {
                 requireRead(topic, call, method);
                 return page;
@@ -334,10 +331,10 @@ final class LetterHandler {
         : Decision.ok();
   }
 
-  /** The reachable broker with the lowest id among those whose version has the call. */
+  /** The reachable broker with the lowest id. */
   private int owner() {
     return broker.image().brokers().values().stream()
-        .filter(one -> one.featureLevel() >= LEVEL_WITH_CALL && broker.isReachable(one.brokerId()))
+        .filter(one -> broker.isReachable(one.brokerId()))
         .map(BrokerImage::brokerId)
         .findFirst()
         .orElse(broker.brokerId());

@@ -139,10 +139,6 @@ final class LocalLanes {
 
   private static CompletableFuture<ReceiveResponse> receive(
       QueueLane lane, ReceiveRequest request) {
-    if (request.getWorker().isEmpty()) {
-      // A broker of 0.3.0 announces no workers.
-      lane.activity.heard(List.of(""));
-    }
     return lane.receive(request)
         .thenApply(leased -> {
           lane.activity.delivered(leased);

@@ -9,10 +9,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.TopicLookup;
@@ -32,9 +29,7 @@ final class QueueLookup {
   }
 
   Decision<Ok> check(String group) {
-    return Features.check(Feature.QUEUES, broker.image())
-        .then(ok -> GroupNames.check("group", group))
-        .then(ok -> LongNames.checkGroup(group, broker.image()));
+    return GroupNames.check("group", group);
   }
 
   /** Returns an image that has the group. */

@@ -10,8 +10,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.access.Actions;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.BrokerContext;
@@ -43,12 +41,9 @@ record QueueRights(BrokerContext broker) {
         : withKind(Caller.Kind.SYSTEM, client);
   }
 
-  /**
-   * The client behind a change; anonymous if there is none, or the cluster cannot record it yet.
-   */
+  /** The client behind a change; anonymous if there is none. */
   Caller clientOf(Caller caller) {
-    if (caller.principal().equals(Caller.SYSTEM.principal())
-        || !Features.isUsed(Feature.OWNERS, broker.image())) {
+    if (caller.principal().equals(Caller.SYSTEM.principal())) {
       return Caller.ANONYMOUS;
     }
     // Rights are the same for all kinds of credentials.

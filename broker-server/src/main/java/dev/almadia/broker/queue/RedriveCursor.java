@@ -14,8 +14,8 @@ import java.util.TreeMap;
  * lists the later ones that are. The note has one of three forms:
  *
  * <ul>
- *   <li>{@code done from 40: 1a} is a hexadecimal number whose bit i stands for offset 40 + i.
- *       Version 0.3.0 knows only this form, so it is written whenever it fits.
+ *   <li>{@code done from 40: 1a} is a hexadecimal number whose bit i stands for offset 40 + i. It
+ *       is written whenever it fits.
  *   <li>{@code done after 40: 1+1,1+2} says the same as runs in base 36: so many offsets are not
  *       done, and then so many are.
  *   <li>{@code done past 40: ...} has those runs as {@link PackedRuns}. Version 0.6.0 cannot read

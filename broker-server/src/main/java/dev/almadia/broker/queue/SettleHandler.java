@@ -4,14 +4,11 @@ package dev.almadia.broker.queue;
 import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.QueueErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.partition.core.queue.JobNotes;
 import dev.almadia.broker.partition.core.queue.LeaseToken;
@@ -61,7 +58,7 @@ final class SettleHandler {
 
   CompletableFuture<SettleResponse> settle(SettleRequest request, CallContext call) {
     return Async.ifAccepted(
-            QueueChecks.check(request).then(ok -> checkLevel(request, leaders.broker().image())),
+            QueueChecks.check(request),
             ok -> lookup.find(request.getGroup(), request.getTopic(), List.of(), call))
         .thenCompose(queue -> {
           if (request.getTransaction().isEmpty()) {
@@ -73,18 +70,6 @@ final class SettleHandler {
               .thenCompose(ok ->
                   split(queue, request, TransactionId.of(handle.getId()), call.context(), false));
         });
-  }
-
-  /** Refuses as 0.3.0 does, so that a worker needs one fallback for both. */
-  static Decision<Ok> checkLevel(SettleRequest request, MetadataImage image) {
-    return request.getSettlementsList().stream()
-                .anyMatch(one -> one.getAction() == SettleAction.SETTLE_ACTION_POSTPONE)
-            && Features.check(Feature.JOB_CONTROL, image).isRefused()
-        ? QueueChecks.invalid(
-            "action",
-            SettleAction.SETTLE_ACTION_POSTPONE,
-            "needs feature level 3; run 'almadia cluster upgrade finish', or release with a delay")
-        : Decision.ok();
   }
 
   /** As {@link KafkaQueueCalls#settleAllOrNone}. */

@@ -22,6 +22,7 @@ import dev.almadia.broker.coordinator.GroupServices;
 import dev.almadia.broker.coordinator.KafkaGroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.coordinator.transaction.KafkaTransactionCalls;
+import dev.almadia.broker.coordinator.transaction.TransactionDecisions;
 import dev.almadia.broker.coordinator.transaction.TransactionServices;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
 import dev.almadia.broker.mirror.MirrorServices;
@@ -87,7 +88,6 @@ public final class BrokerServices implements AutoCloseable {
     long inflightBytes = config.memory().inflightBytes();
     DataLimits limits = dataLimits(inflightBytes);
     Leaders leaders = new Leaders(running, running.router(), running.forwarder(), limits.retryMs());
-    data = new DataServices(leaders, running.partitions(), limits, running.sharedPollLimits());
     ControlParts parts = controlParts(config, running);
     SchemaLog schemaLog = new SchemaLog(leaders, parts, config.memory().schemaBytes());
     running.metadata().addListener(schemaLog);
@@ -96,22 +96,22 @@ public final class BrokerServices implements AutoCloseable {
     catchUp = new CatchUpCheck(parts, config.timing().electionTimeoutMs());
     kafkaAdmin = new KafkaAdminCalls(parts);
     CoordinatorTopic coordinators = new CoordinatorTopic(parts);
-    groups =
-        new GroupServices(
-            parts,
-            running.coordinatorMachines(),
-            coordinators,
-            data.offsetLookup(),
-            config.limits().groupExpiryMs());
-    transactions =
-        new TransactionServices(
+    TransactionDecisions decisions =
+        new TransactionDecisions(
             leaders,
-            data,
+            running.partitions().transactions(),
             running.coordinatorMachines(),
             coordinators,
             config.limits().transactionTimeoutMaxMs());
-    kafkaTransactions = transactions.kafka();
-    groups.confirmWith(kafkaTransactions);
+    kafkaTransactions = decisions.kafka();
+    var checks = new DataServices.Checks(decisions.calls(), kafkaTransactions, schemas.newChecks());
+    data =
+        new DataServices(leaders, running.partitions(), limits, running.sharedPollLimits(), checks);
+    var groupParts =
+        new GroupServices.Parts(
+            running.coordinatorMachines(), coordinators, data.offsetLookup(), kafkaTransactions);
+    groups = new GroupServices(parts, groupParts, config.limits().groupExpiryMs());
+    transactions = new TransactionServices(leaders, data, decisions);
     consuming = new ConsumeSessions(running, data.reads(), groups.calls(), transactions.calls());
     queues =
         new QueueServices(data.reads(), parts, data.offsetLookup(), transactions, groups.calls());
@@ -139,7 +139,6 @@ public final class BrokerServices implements AutoCloseable {
     open.add(transactions.forClients());
     open.add(queues.forClients());
     open.add(schemas.forClients());
-    data.checkSchemasWith(schemas.newChecks());
     mirrors =
         new MirrorServices(
             leaders, parts, mirroredContents(running), running::openSource, inflightBytes / 4);

@@ -17,8 +17,8 @@ class ListedLagsTest {
 
   private void add(String name, long records) {
     listing.addGroupsBuilder().setGroup(name).getKafkaBuilder().setProtocolType("t".repeat(255));
-    ListedLags.put(
-        listing, listing.getGroupsCount() - 1, LagSummary.newBuilder().setRecords(records).build());
+    listing.putLagsByPlace(
+        listing.getGroupsCount() - 1, LagSummary.newBuilder().setRecords(records).build());
   }
 
   @Test
@@ -35,9 +35,10 @@ class ListedLagsTest {
   }
 
   @Test
-  void aReleasedBrokerFindsEveryNameThatItAllows() {
-    add("g".repeat(255), 1);
+  void lagsAreFoundByNameAndByPlace() {
+    add("billing", 1);
+    listing.putLags("audit", LagSummary.newBuilder().setRecords(2).build());
 
-    assertThat(listing.getLagsMap()).containsOnlyKeys("g".repeat(255));
+    assertThat(ListedLags.of(listing.build())).containsOnlyKeys("billing", "audit");
   }
 }

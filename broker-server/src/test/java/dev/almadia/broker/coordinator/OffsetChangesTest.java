@@ -4,9 +4,6 @@ package dev.almadia.broker.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Images;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
@@ -71,24 +68,6 @@ class OffsetChangesTest {
 
   private static ResetOffsetsRequest shift(long records) {
     return ResetOffsetsRequest.newBuilder().setShift(records).build();
-  }
-
-  @Test
-  void aRequestIdIsRefusedWhileACoordinatorMayNotKnowIt() {
-    ResetOffsetsRequest plain = ResetOffsetsRequest.newBuilder().setShift(-5).build();
-    ResetOffsetsRequest named = plain.toBuilder().setRequestId("id").build();
-    MetadataImage old = Images.formed(3);
-
-    BrokerError refused = OffsetChanges.checkRequestId(named, old).error();
-
-    assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
-    assertThat(refused.metadata()).containsEntry("feature", "reset-request-ids");
-    assertThat(OffsetChanges.checkRequestId(plain, old)).isEqualTo(Decision.ok());
-    assertThat(
-            OffsetChanges.checkRequestId(named.toBuilder().setValidateOnly(true).build(), old)
-                .error())
-        .as("a dry run")
-        .isEqualTo(refused);
   }
 
   @Test

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.Waits;
 import dev.almadia.broker.config.Bound;
-import dev.almadia.broker.core.Images;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.ProducerEpochEntry;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
@@ -33,7 +31,6 @@ class IdleProducersTest {
       throws Exception {
     try (LiveCluster cluster = new LiveCluster(folder, 1, LiveCluster.LIMITS)) {
       cluster.createTopic("t", 1);
-      cluster.show(Images.upgraded(cluster.image(), Feature.OWNERS.level()));
       LiveBroker broker = cluster.broker(1);
       assertThat(write(cluster, 1, 0)).isEqualTo("stored");
       broker.memory().of(Bound.JOBS).add("topic t", broker.memory().of(Bound.STATE).limit());
@@ -51,7 +48,6 @@ class IdleProducersTest {
       throws Exception {
     try (LiveCluster cluster = new LiveCluster(folder, 1, LiveCluster.LIMITS)) {
       cluster.createTopic("t", 1);
-      cluster.show(Images.upgraded(cluster.image(), Feature.OWNERS.level()));
       LiveBroker broker = cluster.broker(1);
       Partition partition = broker.partitions().get(cluster.groupOf("t", 0));
       long poolBytes = broker.memory().of(Bound.STATE).limit();

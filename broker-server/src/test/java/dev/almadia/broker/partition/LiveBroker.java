@@ -9,12 +9,14 @@ import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.coordinator.session.ConsumeSessions;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.partition.core.scrub.ScrubPace;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
+import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LocalSegments;
 import dev.almadia.broker.partition.produce.DataLimits;
@@ -24,6 +26,7 @@ import dev.almadia.broker.partition.segment.CompactionCalls;
 import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.partition.segment.SegmentWork;
 import dev.almadia.broker.partition.tier.Bucket;
+import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
 import dev.almadia.broker.routing.ReadPool;
@@ -181,7 +184,12 @@ final class LiveBroker implements BrokerContext {
                 () -> false),
             new LocalPartitions.Limits(10_000, 200_000));
     Leaders reach = new Leaders(this, router, forwarder, limits.retryMs());
-    services = new DataServices(reach, partitions, limits, SharedPolls.Limits.DEFAULT);
+    var refusing =
+        new DataServices.Checks(
+            (_, _) -> Async.refused(TransactionErrors.unknownLog()),
+            (_, _, _) -> Async.refused(TransactionErrors.unknownLog()),
+            (_, _, _, _) -> Async.refused(Errors.internal(0)));
+    services = new DataServices(reach, partitions, limits, SharedPolls.Limits.DEFAULT, refusing);
     var work =
         new SegmentWork(
             reach,
@@ -202,9 +210,8 @@ final class LiveBroker implements BrokerContext {
                 new Endpoint("127.0.0.1", 0),
                 Stream.concat(
                         services.definitions(this::consume, compaction).stream(),
-                        services.forBrokers().stream()
-                            .map(service ->
-                                ServerInterceptors.intercept(service, cluster.internalCalls)))
+                        services.forBrokers().stream())
+                    .map(service -> ServerInterceptors.intercept(service, cluster.sharedCalls))
                     .toList(),
                 InsecureServerCredentials.create(),
                 loops);

@@ -57,7 +57,7 @@ public final class LiveCluster implements AutoCloseable {
   /** The Raft group whose messages are dropped; -1 for none. */
   private volatile long mutedGroup = -1;
 
-  final InternalCalls internalCalls = new InternalCalls();
+  final SharedCalls sharedCalls = new SharedCalls();
 
   LiveCluster(Path directory, int size, DataLimits limits) throws Exception {
     this(directory, size, limits, null);

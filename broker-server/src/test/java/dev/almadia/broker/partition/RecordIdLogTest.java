@@ -7,14 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.codec.Codecs;
 import dev.almadia.raft.shard.RaftNode;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.CompressedRecords;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.FetchRequest;
-import dev.almadia.v1.GetRecordRulesRequest;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
@@ -148,41 +146,6 @@ class RecordIdLogTest {
         assertThat(partly.get(1).getRecordIndexesList()).containsExactly(1);
       }
       assertOne(send(cluster, 2, "early"), APPLIED, 6);
-    }
-  }
-
-  @Test
-  void beforeTheUpgradeIsFinishedIdsWithSequencesAreOnlyStoredAndTheRulesSaySo(
-      @TempDir Path directory) throws Exception {
-    try (LiveCluster cluster = new LiveCluster(directory, 1, LiveCluster.LIMITS)) {
-      cluster.createTopic("ids", 1);
-      cluster.setDedupWindow("ids", HOUR_MS);
-      assertThat(cluster.image().featureLevel()).isLessThan(Feature.NUMBERED_RECORD_IDS.level());
-      var producers =
-          ProducerServiceGrpc.newBlockingStub(cluster.channelTo(1)).withDeadlineAfter(HANG);
-      ProduceRequest named =
-          ProduceRequest.newBuilder()
-              .setTopic("ids")
-              .setPartition(0)
-              .setProducerId("p")
-              .setFirstSequence(1)
-              .setBatch(RecordBatch.newBuilder().setRecords(records("a", "b")))
-              .build();
-
-      assertOne(send(cluster, 1, "a"), APPLIED, 0);
-      assertOne(producers.produce(named).getResultsList(), APPLIED, 1);
-      assertOne(producers.produce(named).getResultsList(), DUPLICATE, 1);
-      assertOne(send(cluster, 1, "b"), DUPLICATE, 2);
-      assertOne(
-          producers.produce(named.toBuilder().setFirstSequence(3).build()).getResultsList(),
-          APPLIED,
-          3);
-      assertOne(send(cluster, 1, "a"), DUPLICATE, 3);
-
-      var rules =
-          producers.getRecordRules(GetRecordRulesRequest.newBuilder().setTopic("ids").build());
-      assertThat(rules.getDedupWindowMs()).isZero();
-      assertThat(rules.getDedupAwaitsUpgrade()).isTrue();
     }
   }
 

@@ -40,7 +40,6 @@ class SharedPollsTest {
   private static int tests;
 
   private final String topic = "t" + ++tests;
-  private long accessRevision = cluster.broker(1).access().revision();
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
@@ -53,59 +52,29 @@ class SharedPollsTest {
   }
 
   @Test
-  void onlyPartitionsWithRecordsAreRead() {
-    cluster.createTopic(topic, 1);
-    produce("a");
+  void aBrokerOfThePreviousReleaseIsToldToFetchEachPartitionAlone() {
+    var poll = PartitionPoll.getDefaultInstance();
 
-    var reads = pollAtLeader(poll(1), poll(0));
+    var response =
+        new Forwarder(1, Deadline.getSystemTicker(), cluster::channelTo)
+            .unary(
+                Forwarder.Destination.of(2),
+                SharedPollServiceGrpc.getPollPartitionsMethod(),
+                PollPartitionsRequest.newBuilder().addPolls(poll).addPolls(poll).build(),
+                Forwarder.Effect.READ,
+                null)
+            .join();
 
-    assertThat(reads).containsOnlyKeys(1);
-    assertThat(reads.get(1).getNextOffset()).isOne();
-  }
-
-  @Test
-  void aFailedReadDoesNotFailTheOthers() {
-    cluster.createTopic(topic, 1);
-    produce("a");
-
-    var reads = pollAtLeader(poll(0).setTopicId(-1), poll(0));
-
-    assertThat(reads.get(0).getBatchesCount()).isZero();
-    assertThat(reads.get(1).getBatchesCount()).isOne();
-  }
-
-  @Test
-  void aFullResponseLeavesTheOtherPollsUnread() {
-    cluster.createTopic(topic, 1);
-    produce("a".repeat(600_000));
-
-    assertThat(pollAtLeader(poll(0), poll(0), poll(0))).containsOnlyKeys(0, 1);
-  }
-
-  @Test
-  void aFollowerReturnsThePollWithoutRecords() {
-    cluster.createTopic(topic, 1);
-    produce("a");
-
-    assertThat(pollAt(cluster.otherThanLeader(topic, 0), poll(1)).get(0).getBatchesCount())
-        .isZero();
-  }
-
-  @Test
-  void aSenderWithOlderPermissionsGetsNoRecords() {
-    cluster.createTopic(topic, 1);
-    produce("a");
-    accessRevision--;
-
-    assertThat(pollAtLeader(poll(0)).get(0).getBatchesCount()).isZero();
+    var empty = OpaqueFetchResponse.getDefaultInstance();
+    assertThat(response.getReadsMap()).isEqualTo(Map.of(0, empty, 1, empty));
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aWideStreamGetsEachRecordOnceWhileLeadersMove(boolean hasOldLeaders) throws Exception {
+  void aWideStreamGetsEachRecordOnceWhileLeadersMove(boolean sharedCallsFail) throws Exception {
     cluster.createTopic(topic, WIDE);
-    cluster.internalCalls.areUnknown = hasOldLeaders;
-    cluster.internalCalls.count.set(0);
+    cluster.sharedCalls.fail = sharedCallsFail;
+    cluster.sharedCalls.count.set(0);
     try (var call = Context.current().withCancellation()) {
       var request = SubscribeRequest.newBuilder().setTopic(topic);
       request.getStartBuilder().getEarliestBuilder();
@@ -115,7 +84,7 @@ class SharedPollsTest {
       var stream = call.call(() -> stub.subscribe(request.build()));
 
       // Whether two polls meet depends on timing, so the rounds go on until some have.
-      for (int round = 0; round < ROUNDS || cluster.internalCalls.count.get() == 0; round++) {
+      for (int round = 0; round < ROUNDS || cluster.sharedCalls.count.get() == 0; round++) {
         if (round == ROUNDS / 2) {
           IntStream.range(0, WIDE / 2).forEach(this::moveLeader);
         }
@@ -123,7 +92,7 @@ class SharedPollsTest {
         assertRound(stream, round);
       }
     } finally {
-      cluster.internalCalls.areUnknown = false;
+      cluster.sharedCalls.fail = false;
     }
   }
 
@@ -154,37 +123,5 @@ class SharedPollsTest {
       }
     }
     assertThat(partitions).doesNotHaveDuplicates();
-  }
-
-  /** Returns when the record is readable. */
-  private void produce(String value) {
-    ProducerServiceGrpc.newBlockingStub(cluster.channelTo(1))
-        .produce(DataServicesTest.request(topic, 0, value));
-    ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(1))
-        .fetch(poll(0).getFetchBuilder().setMaxWaitMs(30_000).build());
-  }
-
-  private PartitionPoll.Builder poll(long offset) {
-    var poll = PartitionPoll.newBuilder().setRaftGroupId(cluster.groupOf(topic, 0));
-    poll.getFetchBuilder().setTopic(topic).getPositionBuilder().setOffset(offset);
-    return poll;
-  }
-
-  private Map<Integer, OpaqueFetchResponse> pollAtLeader(PartitionPoll.Builder... polls) {
-    return pollAt(cluster.leaderOf(topic, 0).brokerId(), polls);
-  }
-
-  private Map<Integer, OpaqueFetchResponse> pollAt(int brokerId, PartitionPoll.Builder... polls) {
-    var request = PollPartitionsRequest.newBuilder().setAccessRevision(accessRevision);
-    List.of(polls).forEach(request::addPolls);
-    return new Forwarder(1, Deadline.getSystemTicker(), cluster::channelTo)
-        .unary(
-            Forwarder.Destination.of(brokerId),
-            SharedPollServiceGrpc.getPollPartitionsMethod(),
-            request.build(),
-            Forwarder.Effect.READ,
-            null)
-        .join()
-        .getReadsMap();
   }
 }

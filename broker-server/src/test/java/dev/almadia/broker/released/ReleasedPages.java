@@ -44,6 +44,6 @@ final class ReleasedPages {
   }
 
   static ManifestPages cut() {
-    return new ManifestPages(list(), SegmentLimits.DEFAULT, true);
+    return new ManifestPages(list(), SegmentLimits.DEFAULT);
   }
 }

@@ -168,7 +168,7 @@ final class BucketReader {
         List<RestoreGap> gaps =
             new BucketScan(store, saved, number, range)
                 .run(take, () -> sink.flush() && sink.wantsMore());
-        if (saved.origin() == SavedPartition.Origin.REBUILT) {
+        if (saved.isRebuilt()) {
           report.addRebuiltPartitions(number);
         }
         warnings.addAll(saved.warnings());

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("integration")
 class TieringCommandsTest {
   private static final Path STORE = Files.newTemporaryFolder().toPath();
-  private static final ObjectStore OBJECTS = new StoreAddress("file:" + STORE, "", "", "").open();
+  private static final ObjectStore OBJECTS = StoreAddress.of(STORE).open();
 
   @RegisterExtension
   static final RealCluster CLUSTER =

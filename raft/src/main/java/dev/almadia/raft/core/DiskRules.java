@@ -68,15 +68,6 @@ final class DiskRules {
   }
 
   /**
-   * Whether this follower leaves its leader's heartbeats unanswered. A leader of an older version
-   * knows nothing of stalled disks. It would stop its writes again and again to hand over to this
-   * replica, unless the replica is silent.
-   */
-  boolean hidesFrom(int leaderId) {
-    return of(leaderId) == DiskState.UNKNOWN && isBypassed();
-  }
-
-  /**
    * The voter that should take over from this leader; 0 if the leader should stay. A stalled leader
    * stays unless the others are a quorum, because its own vote would never become durable. A slow
    * one still serves, so it waits for a voter that can take over at once.

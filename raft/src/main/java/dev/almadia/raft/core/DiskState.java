@@ -4,7 +4,7 @@ package dev.almadia.raft.core;
 /** How a broker's disk compares with those of the other brokers, from best to worst. */
 public enum DiskState {
   OK,
-  /** The broker does not report on its disk, because it runs an older version. */
+  /** No report on the disk has arrived from the broker. */
   UNKNOWN,
   /** It was slow or stalled a short while ago. The broker gets no leaderships yet. */
   RECOVERING,

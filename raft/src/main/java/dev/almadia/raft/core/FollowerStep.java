@@ -103,10 +103,6 @@ final class FollowerStep {
     hearLeader(heartbeat.from());
     adoptCommit(heartbeat.commitIndex());
     long verified = Math.min(state.verifiedIndex, state.log.provenIndex());
-    if (state.disks.hidesFrom(heartbeat.from())) {
-      state.lastHeartbeatResponse = null;
-      return;
-    }
     HeartbeatResponse last = state.lastHeartbeatResponse;
     if (last == null
         || last.to() != heartbeat.from()

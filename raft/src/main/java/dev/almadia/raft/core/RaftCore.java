@@ -106,10 +106,6 @@ public final class RaftCore {
   public void setDisks(IntFunction<DiskState> ofBroker) {
     steady.forget();
     state.disks.ofBroker = ofBroker;
-    if (state.disks.hidesFrom(state.leaderId)) {
-      // The fast path would otherwise repeat the last heartbeat response.
-      state.lastHeartbeatResponse = null;
-    }
   }
 
   /** Hands leadership over if this leader's disk is slow or stalled, and another voter can lead. */

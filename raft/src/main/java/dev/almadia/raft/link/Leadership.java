@@ -10,7 +10,7 @@ import java.util.List;
  * @param leaderBrokerId 0 if the sender lost leadership in this term
  * @param sleepIndex the last index of a leader that sleeps, and so sends no heartbeats; else 0
  * @param inSync the ids of the replicas that are in sync, with the leader's; empty if the sender
- *     lost leadership, and from brokers up to 0.5.0
+ *     lost leadership
  */
 public record Leadership(
     long groupId, long term, int leaderBrokerId, long sleepIndex, List<Integer> inSync) {

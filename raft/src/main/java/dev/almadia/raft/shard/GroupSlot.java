@@ -666,11 +666,8 @@ final class GroupSlot implements RoundOwner, TickWheel.Sleeper {
   /** Sends nothing if the local state is unusable: another replica must lead. */
   private void sendReset(Message.ResetLog reset) {
     if (applier.appliedIndex() >= reset.start().index()) {
-      Message.ResetLog complete =
-          context.offers.complete(groupId, reset, applier, context.turnNanos);
-      if (complete != null) {
-        context.outboxes.add(groupId, complete);
-      }
+      context.outboxes.add(
+          groupId, context.offers.complete(groupId, reset, applier, context.turnNanos));
     }
   }
 

@@ -181,12 +181,6 @@ public interface RaftGroups {
    */
   CompletableFuture<ByteBuffer> readState(long groupId, StateName name, int position);
 
-  /**
-   * The size of a state that a follower needs and that fits into no message, as long as pieces are
-   * not allowed; 0 if there is none.
-   */
-  int unsentStateBytes(long groupId);
-
   /** See {@link LogWriter#slowRoundNanos}. */
   long slowRoundNanos();
 

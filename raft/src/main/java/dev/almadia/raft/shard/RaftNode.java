@@ -340,11 +340,6 @@ public final class RaftNode implements RaftGroups, PeerInbox {
   }
 
   @Override
-  public int unsentStateBytes(long groupId) {
-    return shard(groupId).offers().unsentBytes(groupId);
-  }
-
-  @Override
   public void peers(long groupId, Consumer<List<PeerStatus>> answer) {
     post(groupId, shard -> shard.peers(groupId, answer));
   }

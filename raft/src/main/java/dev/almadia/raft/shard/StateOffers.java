@@ -5,14 +5,13 @@ import dev.almadia.raft.core.Message;
 import dev.almadia.raft.core.log.Checkpoint;
 import dev.almadia.raft.core.log.StateName;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds a leader's state to its resets. A large state is kept for a while and only named in the
- * reset, so that followers can fetch it in pieces. Shard thread only, except {@link #unsentBytes}.
+ * reset, so that followers can fetch it in pieces. Shard thread only.
  *
  * <p>A state is of no use once the log starts after it. Such trims therefore wait while a follower
  * reads the state; otherwise a busy log would overtake every copy.
@@ -43,15 +42,14 @@ final class StateOffers {
   }
 
   private final StatePieces pieces;
-  private final Map<Long, Offer> offers = new ConcurrentHashMap<>();
+  private final Map<Long, Offer> offers = new HashMap<>();
 
   StateOffers(StatePieces pieces) {
     this.pieces = pieces;
   }
 
-  /** The reset with the state or its name; null if the state cannot travel. */
-  Message.@Nullable ResetLog complete(
-      long groupId, Message.ResetLog reset, Applier state, long nowNanos) {
+  /** The reset with the state or its name. */
+  Message.ResetLog complete(long groupId, Message.ResetLog reset, Applier state, long nowNanos) {
     Offer offer = offers.get(groupId);
     if (offer == null
         || offer.term != reset.term()
@@ -62,15 +60,10 @@ final class StateOffers {
         return reset.with(checkpoint);
       }
       offer = new Offer(reset.term(), checkpoint, nowNanos);
-      offer.usedNanos = nowNanos;
       offers.put(groupId, offer);
     }
-    if (pieces.isAllowed().getAsBoolean()) {
-      offer.usedNanos = nowNanos;
-      return reset.naming(offer.name);
-    }
-    // This offer expires although it is wanted, because the state may have shrunk meanwhile.
-    return offer.name.bytes() <= pieces.messageBytesMax() ? reset.with(offer.checkpoint) : null;
+    offer.usedNanos = nowNanos;
+    return reset.naming(offer.name);
   }
 
   /** See {@link RaftGroups#readState}. */
@@ -92,13 +85,6 @@ final class StateOffers {
         && index > offer.checkpoint.index()
         && nowNanos - offer.readNanos < IDLE_NANOS
         && nowNanos - offer.madeNanos < HOLD_NANOS_MAX;
-  }
-
-  /** See {@link RaftGroups#unsentStateBytes}. Any thread. */
-  int unsentBytes(long groupId) {
-    Offer offer = offers.get(groupId);
-    int bytes = offer == null ? 0 : offer.name.bytes();
-    return bytes > pieces.messageBytesMax() && !pieces.isAllowed().getAsBoolean() ? bytes : 0;
   }
 
   void expire(long nowNanos) {

@@ -4,11 +4,9 @@ package dev.almadia.raft.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.raft.core.DiskState;
-import dev.almadia.raft.core.PeerStatus;
 import dev.almadia.raft.core.config.GroupConfig;
 import dev.almadia.raft.testing.MemoryCluster;
 import dev.almadia.raft.testing.TestProposal;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -172,19 +170,5 @@ class BadDiskTest {
     tell(Map.of(2, DiskState.RECOVERING));
 
     cluster.runUntil("a leader", 10_000, () -> cluster.leads(2, GROUP));
-  }
-
-  @Test
-  void anOlderLeaderTakesAStalledFollowerForSilent() {
-    create(1, 2, 3);
-    cluster.broker(2).diskHangs();
-    cluster.broker(2).node().setDisks(Map.of(1, DiskState.UNKNOWN, 2, DiskState.STALLED));
-    cluster.run(3_000);
-
-    List<PeerStatus> peers = new ArrayList<>();
-    cluster.broker(1).node().peers(GROUP, peers::addAll);
-    cluster.run(1);
-
-    assertThat(peers).extracting(PeerStatus::active).containsExactly(false, true);
   }
 }

@@ -19,13 +19,12 @@ class LargeStateTest {
 
   private final MemoryCluster cluster = MemoryCluster.ofThree(1);
   private final List<Integer> positions = new ArrayList<>();
-  private boolean isAllowed = true;
   private UnaryOperator<ByteBuffer> onTheWay = piece -> piece;
 
   @BeforeEach
   void aReplicaIsAwayWhileTheOthersTrim() {
     for (int id = 1; id <= 3; id++) {
-      cluster.broker(id).statePieces(new StatePieces(this::read, () -> isAllowed, 5, 10));
+      cluster.broker(id).statePieces(new StatePieces(this::read, 5));
       cluster.killProcess(id);
       cluster.restart(id);
     }
@@ -100,20 +99,5 @@ class LargeStateTest {
     awaitCatchUp();
 
     assertThat(positions).containsExactly(0, 5, 10, 15, 0, 5, 10, 15);
-  }
-
-  @Test
-  void aStateAboveTheLimitOfAMessageWaitsUntilPiecesAreAllowed() {
-    isAllowed = false;
-    cluster.restart(3);
-    cluster.run(5_000);
-
-    assertThat(leader().unsentStateBytes(GROUP)).isEqualTo(16);
-    assertThat(cluster.broker(3).machine(GROUP).index()).isLessThan(60);
-    assertThat(positions).isEmpty();
-
-    isAllowed = true;
-    awaitCatchUp();
-    assertThat(leader().unsentStateBytes(GROUP)).isZero();
   }
 }

@@ -73,13 +73,8 @@ public record StoreAddress(
     }
   }
 
-  /** As released with 0.3.0. */
-  public StoreAddress(String location, String endpoint, String region, String credentials) {
-    this(location, endpoint, region, credentials, S3Options.NONE);
-  }
-
   public static StoreAddress of(Path directory) {
-    return new StoreAddress(FILE + directory, "", "", "");
+    return new StoreAddress(FILE + directory, "", "", "", S3Options.NONE);
   }
 
   static void demand(boolean holds, String rule) {

@@ -29,7 +29,7 @@ class ObjectStoreContractTest {
     store =
         (parts.length == 1
                 ? StoreAddress.of(directory)
-                : new StoreAddress(parts[0], parts[1], "", parts[2]))
+                : new StoreAddress(parts[0], parts[1], "", parts[2], S3Options.NONE))
             .open();
   }
 

@@ -470,7 +470,8 @@ class S3StoreTest {
   @Test
   void theProviderJudgesTheNameOfABucket() {
     for (String name : List.of("acme_streams", "Streams", "s", "a.".repeat(100) + "b")) {
-      var address = new StoreAddress("s3://" + name + "/p", server.url(), "", credentials);
+      var address =
+          new StoreAddress("s3://" + name + "/p", server.url(), "", credentials, S3Options.NONE);
       open(address, name).put("a", SMALL);
       assertThat(server.last().path()).isEqualTo("/" + name + "/a");
     }
@@ -479,7 +480,8 @@ class S3StoreTest {
   @Test
   void aBucketThatWouldNeedEscapingIsRefusedWithoutItsName() {
     for (String name : List.of("", "..", "a b", "a?b", "id:SECRET@streams")) {
-      assertThatThrownBy(() -> new StoreAddress("s3://" + name + "/p", server.url(), "", "env"))
+      assertThatThrownBy(() ->
+              new StoreAddress("s3://" + name + "/p", server.url(), "", "env", S3Options.NONE))
           .hasMessageContaining("letters, digits")
           .hasMessageNotContaining("SECRET");
     }

@@ -8,7 +8,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
@@ -34,21 +33,14 @@ import org.jspecify.annotations.Nullable;
 public final class Admission {
   private final CoordinatorMachine machine;
   private final Capacity capacity;
-  private final boolean hasOwners;
-  private final boolean replacesIds;
   private final GroupCommand.Builder entry;
   private final List<Runnable> reservations = new ArrayList<>();
   private final @Nullable BrokerError refusal;
 
-  Admission(CoordinatorMachine machine, Capacity capacity, GroupCommand command, int featureLevel) {
+  Admission(CoordinatorMachine machine, Capacity capacity, GroupCommand command) {
     this.machine = machine;
     this.capacity = capacity;
-    hasOwners = featureLevel >= Feature.OWNERS.level();
-    replacesIds = featureLevel >= Feature.REPLACED_IDS.level();
-    entry =
-        command.toBuilder()
-            .setOwner(hasOwners ? command.getOwner() : "")
-            .setAdmitted(hasOwners && command.hasKafka());
+    entry = command.toBuilder().setAdmitted(command.hasKafka());
     Decision<Ok> verdict =
         TransactionTable.takes(command) ? admitTransaction(machine.transactions()) : admitGroup();
     refusal = verdict.isRefused() ? verdict.error() : null;
@@ -58,7 +50,7 @@ public final class Admission {
   private Decision<Ok> admitGroup() {
     Growth growth = GroupGrowth.of(machine.table(), entry.build());
     if (entry.getKafka().hasStore()) {
-      entry.setOwner(hasOwners ? machine.table().usage().ownerOf(entry.getGroup(), "") : "");
+      entry.setOwner(machine.table().usage().ownerOf(entry.getGroup(), ""));
     } else if (growth.amounts().isEmpty()) {
       entry.clearOwner();
     }
@@ -102,9 +94,8 @@ public final class Admission {
     if (offsets.isRefused()) {
       entry.getCommitTransactionBuilder().setRefusal(Failures.of(offsets.error()));
     }
-    // Before the feature, outcomes cannot be forgotten early, so a refusal would last.
     return reserve(
-        none.and(Resource.OUTCOMES, hasOwners ? 1 : 0)
+        none.and(Resource.OUTCOMES, 1)
             .and(
                 Resource.RANGES,
                 commit.getPartsList().stream().mapToLong(DecisionParts::size).sum()));
@@ -116,13 +107,11 @@ public final class Admission {
   private void admitAborts(Growth none) {
     List<String> ids = entry.getClose().getAbortIdsList();
     List<String> ofKafka = ids.stream().filter(id -> TransactionId.of(id).isKafka()).toList();
-    if (hasOwners
-        && reserve(none.and(Resource.OUTCOMES, (long) ids.size() - ofKafka.size())).isRefused()) {
+    if (reserve(none.and(Resource.OUTCOMES, (long) ids.size() - ofKafka.size())).isRefused()) {
       entry.getCloseBuilder().clearAbortIds().addAllAbortIds(ofKafka);
     }
-    entry.setEvicts(hasOwners && machine.isShortOfOutcomes());
-    entry.setAdmitted(
-        replacesIds && entry.getEvicts() && !machine.transactions().kafka().ids().isAboveFloor());
+    entry.setEvicts(machine.isShortOfOutcomes());
+    entry.setAdmitted(entry.getEvicts() && !machine.transactions().kafka().ids().isAboveFloor());
   }
 
   private Decision<Ok> admitKafka(KafkaTransactions table, Growth none) {
@@ -137,8 +126,7 @@ public final class Admission {
           Growth.of(known.getOwner(), "")
               .and(Resource.MARKERS, Math.min(added, FrozenLimits.PARTICIPANTS_MAX)));
     }
-    // Before the feature, only a full table makes room, when the entry is applied.
-    return request.hasInit() && replacesIds ? admitNewId(table.ids(), name, none) : Decision.ok();
+    return request.hasInit() ? admitNewId(table.ids(), name, none) : Decision.ok();
   }
 
   /**
@@ -167,11 +155,11 @@ public final class Admission {
     return owner.isEmpty() || owner.equals(principal);
   }
 
-  /** Before the feature, nothing could make room, so only the frozen limits apply. */
+  /** When room is short, the entry evicts idle state. It needs free room only if none is idle. */
   private Decision<Ok> evictOrReserve(Growth growth, Supplier<List<?>> idle) {
     boolean isShort = capacity.isShort(growth.owner()) || !capacity.fits(growth);
-    entry.setEvicts(hasOwners && isShort && !idle.get().isEmpty());
-    return !hasOwners || entry.getEvicts() ? Decision.ok() : reserve(growth);
+    entry.setEvicts(isShort && !idle.get().isEmpty());
+    return entry.getEvicts() ? Decision.ok() : reserve(growth);
   }
 
   private Decision<Ok> reserve(Growth growth) {

@@ -14,13 +14,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The last stored generation of members that use Kafka's classic protocol. Immutable. */
-record ClassicProtocol(KafkaGroupRecord generation, long bytes, long memberBytes, long heapBytes)
+record ClassicProtocol(KafkaGroupRecord generation, long bytes, long heapBytes)
     implements GroupProtocol {
   static ClassicProtocol of(KafkaGroupRecord generation) {
     return new ClassicProtocol(
         generation,
         CheckpointBytes.ofGeneration(generation),
-        generation.getMembersList().stream().mapToLong(KafkaMemberRecord::getSerializedSize).sum(),
         generation.getMembersList().stream().mapToLong(HeapBytes::ofMember).sum());
   }
 

@@ -44,9 +44,6 @@ final class ConsumerGroupTable {
   /** The sum of {@link ConsumerGroup#bytes}. It follows each command when that is applied. */
   private long bytes;
 
-  /** The sum of {@link ClassicProtocol#memberBytes}. */
-  private long kafkaMemberBytes;
-
   private final RecentMarkers markers;
   private final GroupUsage usage;
 
@@ -69,7 +66,6 @@ final class ConsumerGroupTable {
     groups.all().keySet().forEach(name -> bytes += bytesOf(name));
     for (ConsumerGroup group : groups.unpacked()) {
       group.held().all().forEach(held -> noteHolder(held.getTransactionId(), group.name()));
-      kafkaMemberBytes += group.classic().memberBytes();
     }
   }
 
@@ -109,10 +105,6 @@ final class ConsumerGroupTable {
   /** An upper bound of the groups' size in a checkpoint. */
   long bytes() {
     return bytes;
-  }
-
-  long kafkaMemberBytes() {
-    return kafkaMemberBytes;
   }
 
   /** Applies the command of this index. */
@@ -175,10 +167,8 @@ final class ConsumerGroupTable {
     GroupUsage.Counted counted = usage.of(name);
     groups.open(name);
     long bytesBefore = bytesOf(name);
-    long memberBytesBefore = kafkaMemberBytesOf(name);
     T result = change.get();
     bytes += bytesOf(name) - bytesBefore;
-    kafkaMemberBytes += kafkaMemberBytesOf(name) - memberBytesBefore;
     ConsumerGroup group = groups.find(name);
     if (group != null && !owner.isEmpty()) {
       group.passTo(owner);
@@ -191,11 +181,6 @@ final class ConsumerGroupTable {
   private long bytesOf(String name) {
     ConsumerGroup group = groups.find(name);
     return group == null ? 0 : group.bytes();
-  }
-
-  private long kafkaMemberBytesOf(String name) {
-    ConsumerGroup group = groups.find(name);
-    return group == null ? 0 : group.classic().memberBytes();
   }
 
   private GroupResult dispatch(long index, GroupCommand command) {

@@ -97,14 +97,10 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
         new TransactionTable(TransactionsState.getDefaultInstance(), listener::decided, capacity);
   }
 
-  /**
-   * Checks a command before the leader appends it.
-   *
-   * @param featureLevel the cluster's level, which decides what the entry may contain
-   */
-  public Admission admit(GroupCommand command, int featureLevel) {
+  /** Checks a command before the leader appends it. */
+  public Admission admit(GroupCommand command) {
     proposals++;
-    return new Admission(this, capacity, command, featureLevel);
+    return new Admission(this, capacity, command);
   }
 
   void proposalEnded() {
@@ -248,11 +244,6 @@ public final class CoordinatorMachine implements StateMachine, KafkaCoordinator.
   public GroupCode checkJoin(String group) {
     ConsumerGroup known = table.find(group);
     return known == null ? GroupCode.NONE : KafkaChange.checkJoin(known);
-  }
-
-  @Override
-  public long bytesWithoutMembers() {
-    return table.bytes() - table.kafkaMemberBytes();
   }
 
   /** An upper bound of the groups' size in a checkpoint. Transactions do not count. */

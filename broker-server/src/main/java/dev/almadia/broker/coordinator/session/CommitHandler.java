@@ -7,8 +7,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OffsetToCommit;
@@ -114,10 +112,7 @@ final class CommitHandler {
   }
 
   private Decision<Ok> checkMode(ConsumeCommit commit) {
-    if (commit.getGivesBack()) {
-      return Features.check(Feature.GIVE_BACKS, context.broker().image());
-    }
-    return context.isAtMostOnce()
+    return context.isAtMostOnce() && !commit.getGivesBack()
         ? Decision.refuse(
             Errors.invalid(
                 "commit",

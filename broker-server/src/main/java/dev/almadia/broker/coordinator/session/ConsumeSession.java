@@ -8,8 +8,6 @@ import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Async;
@@ -250,7 +248,7 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
         GroupCommand.newBuilder()
             .setGroup(named.getGroup())
             .setOwner(context.call().caller().principal())
-            .setRemembersTopics(Features.isUsed(Feature.SUBSCRIPTION_STARTS, broker.image()))
+            .setRemembersTopics(true)
             .setJoin(
                 MemberOptions.join(named)
                     .addAllPrincipals(context.patternPrincipals())

@@ -4,8 +4,6 @@ package dev.almadia.broker.coordinator.session;
 import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.access.Principals;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.BrokerContext;
@@ -63,10 +61,9 @@ record SessionContext(
     Caller caller = call.caller();
     if (options.getTopicGlob().isEmpty()
         || caller.principal().isEmpty()
-        || broker.access().isListedAdmin(caller)
-        || !Features.isUsed(Feature.SECURITY, broker.image())) {
+        || broker.access().isListedAdmin(caller)) {
       return List.of();
     }
-    return Principals.listOf(caller, Features.isUsed(Feature.FULL_ACLS, broker.image()));
+    return Principals.listOf(caller, true);
   }
 }

@@ -11,14 +11,13 @@ import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.partition.core.transaction.DecisionParts;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
+import dev.almadia.broker.partition.produce.HandleChecks;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderCall;
@@ -54,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  * Calls the leaders of deciding logs, here or on another broker. A call is repeated after a lost
  * answer too, unless it could act a second time. Any thread; nothing blocks.
  */
-public final class DecisionCalls {
+public final class DecisionCalls implements HandleChecks {
   /** How long a commit waits for its releases. */
   private static final long RELEASE_MS = 5_000;
 
@@ -112,10 +111,6 @@ public final class DecisionCalls {
 
   /** Begins a transaction at the coordinator of its group or producer, or at any coordinator. */
   CompletableFuture<DecideResponse> begin(TransactionHandle like, CallContext call) {
-    Decision<Decision.Ok> feature = Features.check(Feature.TRANSACTIONS, broker.image());
-    if (feature.isRefused()) {
-      return Async.refused(feature.error());
-    }
     return coordinators()
         .thenCompose(topic ->
             decide(
@@ -130,6 +125,7 @@ public final class DecisionCalls {
    * Fails for a handle that no broker can have issued. Anybody can make one up, and a log keeps an
    * outcome until its deadline.
    */
+  @Override
   public CompletableFuture<?> checkHandle(TransactionHandle handle, CallContext call) {
     TransactionId id = TransactionId.of(handle.getId());
     Decision<Decision.Ok> log = checkLog(handle);
@@ -240,10 +236,6 @@ public final class DecisionCalls {
 
   /** Asks a deciding log; fails with what the log refused it for. */
   CompletableFuture<DecideResponse> decide(DecideRequest request, CallContext call) {
-    Decision<Decision.Ok> feature = Features.check(Feature.TRANSACTIONS, broker.image());
-    if (feature.isRefused()) {
-      return Async.refused(feature.error());
-    }
     return new Call(request, call).start();
   }
 

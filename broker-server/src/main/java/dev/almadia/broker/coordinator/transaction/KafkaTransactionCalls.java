@@ -7,8 +7,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
@@ -58,9 +56,7 @@ public final class KafkaTransactionCalls implements KafkaConfirmations {
   /** Sends a request. Only a proxy's call is forwarded. A failure leaves its outcome unknown. */
   public CompletableFuture<KafkaTransactionResponse> send(
       KafkaTransactionRequest request, CallContext call) {
-    return Async.ifAccepted(
-        Features.check(Feature.KAFKA_TRANSACTIONS, broker.image()),
-        ok -> coordinatorOf(request.getName()).thenCompose(log -> send(log, request, call)));
+    return coordinatorOf(request.getName()).thenCompose(log -> send(log, request, call));
   }
 
   private CompletableFuture<KafkaTransactionResponse> send(

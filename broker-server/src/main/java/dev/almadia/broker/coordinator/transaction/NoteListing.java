@@ -5,8 +5,6 @@ import com.google.common.primitives.Ints;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
@@ -27,7 +25,6 @@ record NoteListing(BrokerContext broker, DecisionCalls calls) {
 
   CompletableFuture<ListProducerNotesResponse> list(
       ListProducerNotesRequest request, CallContext call) {
-    Features.check(Feature.WHOLE_MIRRORS, broker.image()).require();
     String token = request.getPageToken();
     Integer first = Ints.tryParse(token.isEmpty() ? "0" : token);
     if (first == null || first < 0) {

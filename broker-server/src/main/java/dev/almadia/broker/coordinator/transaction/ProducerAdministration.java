@@ -4,8 +4,6 @@ package dev.almadia.broker.coordinator.transaction;
 import com.google.common.primitives.Ints;
 import dev.almadia.broker.core.ProducerDeletions;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
@@ -30,7 +28,6 @@ record ProducerAdministration(BrokerContext broker, DecisionCalls calls) {
   /** A page has the producers of one coordinator. */
   CompletableFuture<ListTransactionalProducersResponse> list(
       ListTransactionalProducersRequest request, CallContext call) {
-    Features.check(Feature.PRODUCER_DELETION, broker.image()).require();
     String token = request.getPageToken();
     Integer first = Ints.tryParse(token.isEmpty() ? "0" : token);
     if (first == null || first < 0) {
@@ -63,7 +60,6 @@ record ProducerAdministration(BrokerContext broker, DecisionCalls calls) {
 
   CompletableFuture<DeleteTransactionalProducersResponse> delete(
       DeleteTransactionalProducersRequest request, CallContext call) {
-    Features.check(Feature.PRODUCER_DELETION, broker.image()).require();
     ProducerDeletions.check(request.getProducersList()).require();
     return broker
         .metadataBarrier(call.deadline())

@@ -9,9 +9,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.broker.partition.core.transaction.Outcomes;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
@@ -77,8 +74,6 @@ final class TransactionHandler {
       BeginTransactionRequest request, CallContext call) {
     TransactionHandle like =
         TransactionRequests.handleOf(request)
-            .then(
-                handle -> LongNames.checkGroup(handle.getGroup(), broker.image()).map(ok -> handle))
             .value()
             .setTimeoutMs(calls.timeoutMs(request.getTimeoutMs()).value())
             .build();
@@ -127,9 +122,6 @@ final class TransactionHandler {
   /** Commits; two commits with the same fingerprint count as the same one. */
   CompletableFuture<CommitTransactionResponse> commit(
       CommitTransactionRequest request, long fingerprint, CallContext call) {
-    if (request.getQueueReceiptsCount() > 0) {
-      Features.check(Feature.QUEUES, broker.image()).require();
-    }
     TransactionCommit.Builder commit =
         TransactionRequests.commitOf(request).value().setFingerprint(fingerprint);
     List<TopicPartition> sources =

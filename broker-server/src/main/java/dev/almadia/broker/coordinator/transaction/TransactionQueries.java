@@ -2,8 +2,6 @@
 package dev.almadia.broker.coordinator.transaction;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.partition.core.transaction.StagedTransaction;
 import dev.almadia.broker.partition.core.transaction.TransactionId;
@@ -184,7 +182,6 @@ final class TransactionQueries {
         deadline == null
             ? BROKER_MS
             : Math.min(BROKER_MS, deadline.timeRemaining(TimeUnit.MILLISECONDS) / 2);
-    Features.check(Feature.TRANSACTIONS, broker.image()).require();
     Listing listing = new Listing(request);
     List<CompletableFuture<Listing>> asked = new ArrayList<>();
     for (int brokerId : broker.image().brokers().keySet()) {

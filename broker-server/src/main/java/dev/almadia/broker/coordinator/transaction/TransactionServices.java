@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.coordinator.transaction;
 
-import dev.almadia.broker.cluster.CoordinatorTopic;
 import dev.almadia.broker.cluster.TransactionLister;
-import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.DataServices;
 import dev.almadia.broker.partition.core.transaction.StagedTable;
@@ -31,7 +29,6 @@ import java.util.function.ToDoubleFunction;
 public final class TransactionServices {
   private final PartitionTransactions partitions;
   private final LocalParticipants participants;
-  private final KafkaTransactionCalls kafka;
   private final LocalDecider decider;
   private final DecisionCalls calls;
   private final TransactionHandler handler;
@@ -43,23 +40,14 @@ public final class TransactionServices {
   private final TransactionSweeper<TransactionHandle> stagedSweeper;
   private final TransactionSweeper<OpenKafkaTransaction> markerSweeper;
 
-  /** Starts to deliver decisions and to drop abandoned records. */
-  public TransactionServices(
-      Leaders leaders,
-      DataServices data,
-      CoordinatorMachines machines,
-      CoordinatorTopic topic,
-      int timeoutMsMax) {
+  /** Starts to drop abandoned records. */
+  public TransactionServices(Leaders leaders, DataServices data, TransactionDecisions decisions) {
     BrokerContext broker = leaders.broker();
-    partitions = data.partitions().transactions();
-    participants = new LocalParticipants(broker, partitions, machines);
-    DecidingCoordinators coordinators = new DecidingCoordinators(leaders, machines, participants);
-    machines.listenToDecisions(coordinators);
-    decider = new LocalDecider(broker, coordinators, new DecidingPartitions(broker, partitions));
-    calls = new DecisionCalls(leaders, decider, topic, timeoutMsMax);
-    data.checkHandlesWith(calls::checkHandle);
-    kafka = new KafkaTransactionCalls(broker, calls);
-    data.confirmWith(kafka);
+    DecidingCoordinators coordinators = decisions.coordinators;
+    partitions = decisions.partitions;
+    participants = decisions.participants;
+    decider = decisions.decider;
+    calls = decisions.calls();
     handler = new TransactionHandler(broker, calls, data.offsetLookup());
     atomic = new AtomicProduceHandler(broker, data.produceHandler(), handler);
     queries = new TransactionQueries(leaders, partitions, coordinators, calls);
@@ -106,11 +94,6 @@ public final class TransactionServices {
   /** The way to deciding logs, for the sessions of consumer groups. */
   public DecisionCalls calls() {
     return calls;
-  }
-
-  /** The way to the coordinators of transactional ids. */
-  public KafkaTransactionCalls kafka() {
-    return kafka;
   }
 
   /**

@@ -4,8 +4,6 @@ package dev.almadia.broker.partition.kafka;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.ProducedBatch;
@@ -103,14 +101,8 @@ public final class KafkaAppends {
     return request.getLowest() ? KafkaProducers.Order.LOWEST : KafkaProducers.Order.UNKNOWN;
   }
 
-  /** Starts a write. Older brokers cannot apply it, so it needs the feature. */
   void write(PartitionAppend part) {
-    if (Features.isUsed(Feature.KAFKA, broker.image())) {
-      appender.write(part);
-    } else {
-      part.done()
-          .accept(new AppendResult.Failed(Errors.noLeader(part.topic().name(), part.partition())));
-    }
+    appender.write(part);
   }
 
   /**

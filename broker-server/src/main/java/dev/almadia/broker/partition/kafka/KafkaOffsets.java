@@ -5,8 +5,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
@@ -188,8 +186,7 @@ public final class KafkaOffsets {
       return CompletableFuture.completedFuture(view.logStartOffset());
     }
     Decision<Decision.Ok> allowed =
-        Features.check(Feature.KAFKA, broker.image())
-            .then(ok -> TopicMirrors.checkOwn(known.topic(), "be trimmed"))
+        TopicMirrors.checkOwn(known.topic(), "be trimmed")
             .then(ok -> leader.partition().trims().checkOwn(known.topic().name()))
             .then(ok ->
                 Positions.checkRange(

@@ -194,8 +194,7 @@ public final class KafkaProduceSession {
   /** Any thread may call it. */
   private Decision<KafkaChecks.Accepted> check(Request request) {
     try {
-      return KafkaChecks.check(
-              request.batch(), request.topic(), broker.image(), broker.wallMillis())
+      return KafkaChecks.check(request.batch(), request.topic(), broker.wallMillis())
           .then(valid ->
               request.batch().isTransactional() && request.transactional().name().isEmpty()
                   ? Decision.refuse(

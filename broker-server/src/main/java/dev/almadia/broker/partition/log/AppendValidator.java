@@ -45,10 +45,8 @@ final class AppendValidator {
    *
    * @param producersMax most producers
    * @param window the topic's, as far as this broker has heard
-   * @param comparesNumbered whether the ids of batches with sequences are compared; otherwise they
-   *     are only stored
    */
-  record Limits(int producersMax, IdWindows.Window window, boolean comparesNumbered) {}
+  record Limits(int producersMax, IdWindows.Window window) {}
 
   /**
    * The encoded stamps of an entry; each is empty if it is not needed.
@@ -176,9 +174,7 @@ final class AppendValidator {
     idsMax = window.idsMax() - (window.isElastic() ? 0 : partition.pendingStaging().recordIds());
     recordIds = index;
     ProducedBatch batch = batch();
-    boolean isDeduplicated =
-        (part.conditions().producer() == null || limits.comparesNumbered())
-            && !part.conditions().isStaged();
+    boolean isDeduplicated = !part.conditions().isStaged();
     IdVerdict verdict =
         index.validate(
             term,

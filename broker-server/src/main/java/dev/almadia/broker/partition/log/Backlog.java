@@ -25,7 +25,7 @@ public record Backlog(long bytes, long appendTimeMs) {
   }
 
   /** The batch of the log that holds this offset. Blocks. */
-  static LoggedBatch batchAt(GroupView view, long offset, LogReader reader, LogTrims trims) {
+  static LoggedBatch batchAt(GroupView view, long offset, LogReader reader, BatchLookup batches) {
     try {
       Entry first = reader.entries(view, reader.indexOf(view, offset), 1).get(0);
       while (!EntryBatches.hasOffsetsFrom(first, offset)) {
@@ -40,6 +40,6 @@ public record Backlog(long bytes, long appendTimeMs) {
         throw e;
       }
     }
-    return trims.loggedAt(offset);
+    return batches.loggedAt(offset);
   }
 }

@@ -8,8 +8,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
@@ -93,11 +91,7 @@ final class BatchProposal implements PartitionProposal {
     this.origin = topic.originOf(part.partition());
     this.validator =
         new AppendValidator(
-            part,
-            new AppendValidator.Limits(
-                shared.limits.producersMax(),
-                idWindows.of(topic),
-                Features.isUsed(Feature.NUMBERED_RECORD_IDS, broker.image())));
+            part, new AppendValidator.Limits(shared.limits.producersMax(), idWindows.of(topic)));
   }
 
   @Override

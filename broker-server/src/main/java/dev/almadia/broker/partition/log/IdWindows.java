@@ -66,7 +66,7 @@ final class IdWindows {
     boolean isDefault = TopicDedup.hasDefault(topic, image);
     return new Window(
         new DedupSetting(topic.revision(), windowMs),
-        shared.recordIdAgingMillis(windowMs),
+        broker.agingMillis(windowMs),
         isDefault ? share() : shared.limits.recordIdsMax(),
         isDefault);
   }

@@ -155,7 +155,7 @@ final class KeyLookup {
 
   private synchronized long placeInLog(SegmentList list, KeyDigest key) {
     GroupView view = view();
-    long unrolled = LogTrims.unrolledOffset(view, list);
+    long unrolled = BatchLookup.unrolledOffset(view, list);
     LogKeys keys = (LogKeys) local.cache.getIfPresent(this);
     if (keys == null
         || keys.nextOffset < unrolled

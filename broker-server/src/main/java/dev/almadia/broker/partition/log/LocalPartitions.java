@@ -5,8 +5,6 @@ import dev.almadia.broker.config.CacheSize;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.producer.PartitionMachine;
 import dev.almadia.broker.routing.BrokerContext;
@@ -178,15 +176,6 @@ public final class LocalPartitions {
   @Nullable PartitionMachine machineOf(long raftGroupId) {
     Partition partition = open.get(raftGroupId);
     return partition == null ? null : partition.machine;
-  }
-
-  /**
-   * The time by which record ids age. Until the upgrade is finished, only the log's time counts.
-   */
-  long recordIdAgingMillis(long windowMs) {
-    return Features.isUsed(Feature.LOG_TIME_CORRECTION, broker.image())
-        ? broker.agingMillis(windowMs)
-        : Long.MAX_VALUE;
   }
 
   private FairShares.Usage mostNames() {

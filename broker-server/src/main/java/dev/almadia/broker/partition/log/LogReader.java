@@ -186,7 +186,7 @@ final class LogReader {
 
   long offsetOfTime(GroupView view, SegmentList list, long timestampMs) {
     long listed = segments.offsetOfTime(list, timestampMs, view.logStartOffset());
-    long unrolled = LogTrims.unrolledOffset(view, list);
+    long unrolled = BatchLookup.unrolledOffset(view, list);
     if (listed >= 0 || unrolled >= view.highWatermark()) {
       return listed >= 0 ? Math.min(listed, view.highWatermark()) : view.highWatermark();
     }

@@ -114,12 +114,12 @@ public final class LogSizes {
     GroupView view = context.raft().view(raftGroup);
     if (view == null
         || raftGroup < MetadataImage.FIRST_PARTITION_RAFT_GROUP
-        || !partitions.get(raftGroup).trims().startsInObject(view)) {
+        || !partitions.get(raftGroup).head().startsInObject(view)) {
       return CompletableFuture.completedFuture(estimate);
     }
     Partition partition = partitions.get(raftGroup);
     return partition
-        .refine(lane, estimate, () -> partition.trims().exactKeptBytes(view))
+        .refine(lane, estimate, () -> partition.head().exactKeptBytes(view))
         .thenAccept(bytes -> {
           synchronized (sizes) {
             sizes.put(raftGroup, new Size(bytes, context.nanoTime()));

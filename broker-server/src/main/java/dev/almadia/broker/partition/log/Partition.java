@@ -73,6 +73,9 @@ public final class Partition {
   private final long raftGroupId;
   private final LogReader reader;
   private final UnreadableEntries unreadable;
+  private final BatchLookup batches;
+  private final LogHead head;
+  private final TrimSearch trimSearch;
   private final LogTrims trims;
   private final TrimmedSpace space;
   private final PartitionSegments segments;
@@ -93,8 +96,11 @@ public final class Partition {
     this.segments = new PartitionSegments(shared, raftGroupId, machine.segments());
     this.unreadable = new UnreadableEntries(shared, raftGroupId);
     this.reader = new LogReader(shared, raftGroupId, machine, segments, unreadable);
-    this.trims = new LogTrims(shared, raftGroupId, machine, segments, unreadable);
-    this.space = new TrimmedSpace(shared, raftGroupId, trims, segments);
+    this.batches = new BatchLookup(shared, raftGroupId, machine, segments, unreadable);
+    this.head = new LogHead(broker, machine, segments, batches);
+    this.trimSearch = new TrimSearch(shared, machine, segments, batches, head);
+    this.trims = new LogTrims(shared, raftGroupId, machine, batches, head);
+    this.space = new TrimmedSpace(shared, raftGroupId, batches, head, segments);
     this.queues = new PartitionQueues(shared, raftGroupId, machine.queues());
     this.memory = new PartitionMemory(shared, raftGroupId);
     this.applied = new AppliedEntries(shared.segments().applied(), raftGroupId);
@@ -365,7 +371,7 @@ public final class Partition {
     return segments.withList(list ->
         Backlog.of(
             offset >= list.endOffset()
-                ? Backlog.batchAt(view, offset, reader, trims)
+                ? Backlog.batchAt(view, offset, reader, batches)
                 : segments.batchAt(list, offset, segment -> mayLoad),
             offset,
             loggedBytes()));
@@ -373,7 +379,7 @@ public final class Partition {
 
   /** The bytes of the batches that are kept, as retention counts them. Blocks. */
   public long sizeBytes(GroupView view) {
-    return trims.keptBytes(view);
+    return head.keptBytes(view);
   }
 
   /** The bytes of all batches that were applied since the partition's beginning. */
@@ -452,13 +458,24 @@ public final class Partition {
   private boolean hasManyQueueEntries() {
     long queueBytes = queueBytes();
     GroupView view = queueBytes < shared.segments().limits().bytes() / 8 ? null : view();
-    LoggedBatch first = view == null ? null : trims.knownFirst(view);
+    LoggedBatch first = view == null ? null : head.knownFirst(view);
     return first != null
         && 2 * queueBytes
             >= loggedBytes() - Math.max(first.startBytes(), segments.list().state().getEndBytes());
   }
 
-  /** Finds trim points, and trims the log. */
+  public BatchLookup batches() {
+    return batches;
+  }
+
+  public LogHead head() {
+    return head;
+  }
+
+  public TrimSearch trimSearch() {
+    return trimSearch;
+  }
+
   public LogTrims trims() {
     return trims;
   }

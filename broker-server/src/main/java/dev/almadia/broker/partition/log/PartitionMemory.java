@@ -135,12 +135,12 @@ public final class PartitionMemory {
    */
   Decision<Runnable> admit(String principal, Growth growth) {
     boolean isEvictable = PartitionProducers.isEvictable(growth.producerId());
-    if (!growth.producerId().isEmpty() && !isEvictable && hasOutgrownPool() && isEnabled()) {
+    if (!growth.producerId().isEmpty() && !isEvictable && hasOutgrownPool()) {
       return refuse(
           Bound.PRODUCERS, producers.refuse(ErrorReason.ERROR_REASON_PRODUCER_LIMIT).error());
     }
     long producerBytes = growth.producerBytes() + growth.idBytes();
-    if (producerBytes + growth.transactionBytes() == 0 || !isEnabled()) {
+    if (producerBytes + growth.transactionBytes() == 0) {
       return FREE;
     }
     // A broker writes for all teams.
@@ -185,7 +185,6 @@ public final class PartitionMemory {
             || staged.outcomes().heapBytes() < FREE_OUTCOME_BYTES
             || staged.has(id)
             || !staged.outcomes().isOpen(TransactionId.of(id))
-            || !isEnabled()
         ? Decision.ok()
         : transactions.refuse(ErrorReason.ERROR_REASON_TRANSACTION_LIMIT);
   }
@@ -217,20 +216,14 @@ public final class PartitionMemory {
     }
   }
 
-  private boolean isEnabled() {
-    return Features.isUsed(Feature.OWNERS, broker.image());
-  }
-
   /** Proposes what is due. The timer thread calls it for leaders and followers. */
   public void turn(GroupView view) {
     TopicImage topic = followTopic();
-    if (isEnabled()) {
-      shared.eviction.turn();
-    }
+    shared.eviction.turn();
     if (!view.leads()) {
       producers.clearVotes();
       transactions.clearVotes();
-    } else if (topic != null && isEnabled()) {
+    } else if (topic != null) {
       liftKafkaLimit();
       recordOwners();
       expireKafkaProducers();
@@ -310,7 +303,7 @@ public final class PartitionMemory {
             || shared.pressure.isAmongLargest(transactions.owner()));
   }
 
-  /** Replicas of earlier versions keep only the newest Kafka producers, so an entry must say it. */
+  /** A replica keeps only the newest Kafka producers until an entry lifts that limit. */
   private void liftKafkaLimit() {
     if (nearsKafkaLimit && Features.isUsed(Feature.KAFKA_PRODUCER_EXPIRY, broker.image())) {
       proposeAlone((_, machine) ->

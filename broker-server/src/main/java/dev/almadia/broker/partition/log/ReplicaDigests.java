@@ -45,7 +45,7 @@ public final class ReplicaDigests {
       // Retention may cut the start of the log while the rest is hashed.
       long firstOffset =
           from == view.firstIndex()
-              ? LogTrims.unrolledOffset(view, partitions.get(raftGroupId).segments().list())
+              ? BatchLookup.unrolledOffset(view, partitions.get(raftGroupId).segments().list())
               : store.header(raftGroupId, from - 1).nextOffset();
       byte[] hash = store.digest(raftGroupId, from, to);
       return DigestReplicaResponse.newBuilder()

@@ -214,7 +214,7 @@ final class TransactionProposal<R> implements PartitionProposal {
             ? new PartitionRecordIds.Limits(
                 DedupSetting.NEVER,
                 timeMs,
-                shared.recordIdAgingMillis(0),
+                shared.broker.agingMillis(0),
                 shared.limits.recordIdsMax())
             : shared.idWindows.of(known.topic()).at(timeMs);
     RecordIdStamp stamp = index.stamp(batch.ids(), limits);

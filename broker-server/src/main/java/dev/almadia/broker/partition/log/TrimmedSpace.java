@@ -24,17 +24,23 @@ public final class TrimmedSpace {
 
   private final LocalPartitions shared;
   private final long raftGroupId;
-  private final LogTrims trims;
+  private final BatchLookup batches;
+  private final LogHead head;
   private final PartitionSegments segments;
 
   // Written and read by the thread of the segments. It spares a read in each turn.
   private volatile @Nullable Start known;
 
   TrimmedSpace(
-      LocalPartitions shared, long raftGroupId, LogTrims trims, PartitionSegments segments) {
+      LocalPartitions shared,
+      long raftGroupId,
+      BatchLookup batches,
+      LogHead head,
+      PartitionSegments segments) {
     this.shared = shared;
     this.raftGroupId = raftGroupId;
-    this.trims = trims;
+    this.batches = batches;
+    this.head = head;
     this.segments = segments;
   }
 
@@ -65,7 +71,7 @@ public final class TrimmedSpace {
     Start start = known;
     if (start == null || start.offset() != offset || !start.segment().equals(name)) {
       // Retention has usually read that batch already.
-      LoggedBatch batch = view.logStartOffset() == offset ? trims.knownFirst(view) : null;
+      LoggedBatch batch = view.logStartOffset() == offset ? head.knownFirst(view) : null;
       start = new Start(offset, name, batch == null ? bytesAt(list, offset) : batch.startBytes());
       known = start;
     }
@@ -101,7 +107,7 @@ public final class TrimmedSpace {
     long wholeBytes = fileBytes(list.segments().subList(0, number));
     if (offset >= list.endOffset()) {
       long endBytes = list.state().getEndBytes();
-      long logBytes = offset == list.endOffset() ? 0 : trims.bytesBefore(offset) - endBytes;
+      long logBytes = offset == list.endOffset() ? 0 : batches.bytesBefore(offset) - endBytes;
       return wholeBytes + Math.max(0, logBytes);
     }
     Segment edge = list.segments().get(number);

@@ -3,8 +3,6 @@ package dev.almadia.broker.partition.log;
 
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.Damage;
@@ -69,11 +67,7 @@ public final class UnreadableEntries {
     if (isLastCopy(failure)) {
       return errors.corrupt(offset, toOffset, what + ", and no other replica has them intact");
     }
-    // Without repairs nobody asks the other replicas, so a wait might never end.
-    return failure.reason() == StoreException.Reason.CORRUPT
-            && !Features.isUsed(Feature.ENTRY_REPAIRS, broker.image())
-        ? errors.corrupt(offset, toOffset, what)
-        : errors.pending(offset, toOffset, what + ", and wait for a copy from another replica");
+    return errors.pending(offset, toOffset, what + ", and wait for a copy from another replica");
   }
 
   /** The end of the log before an entry; a lower offset if that header is damaged. */

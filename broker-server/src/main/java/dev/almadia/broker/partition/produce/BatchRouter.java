@@ -5,8 +5,6 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.core.record.KeySplitter;
@@ -190,9 +188,7 @@ public final class BatchRouter {
       boolean isLate,
       Consumer<Decision<List<BatchParts.Part>>> next) {
     TopicImage topic = request.topic();
-    if (!request.seeksOriginals(call)
-        || !Features.isUsed(Feature.NUMBERED_RECORD_IDS, broker.image())
-        || !(isLate || grown.mayHoldOlderIds(topic))) {
+    if (!request.seeksOriginals(call) || !(isLate || grown.mayHoldOlderIds(topic))) {
       check(request, call, split, next);
       return;
     }

@@ -7,7 +7,6 @@ import com.google.common.collect.Iterators;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
@@ -49,19 +48,13 @@ public final class CheckedTopics {
   private final ProducerQueries producers;
   private final ProduceMeters meters;
   private final MismatchLog log;
+  private final SchemaChecks schemas;
 
-  // Set once, before the broker serves. The registry is built after this class.
-  private SchemaChecks schemas =
-      (topic, records, isSmall, call) -> Async.refused(Errors.internal(0));
-
-  public CheckedTopics(BrokerContext broker, ProducerQueries producers) {
+  public CheckedTopics(BrokerContext broker, ProducerQueries producers, SchemaChecks schemas) {
     this.producers = producers;
+    this.schemas = schemas;
     this.meters = new ProduceMeters(broker.meters());
     this.log = new MismatchLog(broker::wallMillis);
-  }
-
-  public void checkWith(SchemaChecks checks) {
-    schemas = checks;
   }
 
   /**

@@ -7,8 +7,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.ProducerDeletions;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.producer.ProducerClaim;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.Async;
@@ -68,9 +66,7 @@ public final class DeleteProducersHandler {
   }
 
   private Decision<Ok> check(List<ProducerToDelete> producers) {
-    Decision<Ok> verdict =
-        Features.check(Feature.PRODUCER_DELETION, leaders.broker().image())
-            .then(ok -> ProducerDeletions.check(producers));
+    Decision<Ok> verdict = ProducerDeletions.check(producers);
     for (ProducerToDelete one : producers) {
       verdict = verdict.then(ok -> checkName(one.getProducerId()));
     }

@@ -2,8 +2,6 @@
 package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.record.RecordIds;
 import dev.almadia.broker.transport.core.Hop;
@@ -36,20 +34,11 @@ final class IgnoredIdsLog {
     if (ids.size() == 0) {
       return;
     }
-    if (TopicDedup.windowMs(part.topic(), image.get()) == 0) {
-      if (isFirst(part)) {
-        LOG.warn(
-            "records for topic {} have ids, which remove no duplicates there; finish the upgrade, or run: almadia topics"
-                + " alter {} --config dedup.window=1h",
-            part.topic().name(),
-            part.topic().name());
-      }
-    } else if (part.conditions().producer() != null
-        && !Features.isUsed(Feature.NUMBERED_RECORD_IDS, image.get())
-        && isFirst(part)) {
+    if (TopicDedup.windowMs(part.topic(), image.get()) == 0 && isFirst(part)) {
       LOG.warn(
-          "records of idempotent producers for topic {} have ids, which remove no duplicates yet;"
-              + " finish the upgrade",
+          "records for topic {} have ids, which remove no duplicates there; finish the upgrade, or run: almadia topics"
+              + " alter {} --config dedup.window=1h",
+          part.topic().name(),
           part.topic().name());
     }
   }

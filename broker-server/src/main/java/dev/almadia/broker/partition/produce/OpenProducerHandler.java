@@ -84,7 +84,8 @@ public final class OpenProducerHandler {
     this.meters = new ProduceMeters(broker.meters());
   }
 
-  private CompletableFuture<OpenProducerResponse> findAndOpen(
+  /** Handles a client's OpenProducer. */
+  public CompletableFuture<OpenProducerResponse> open(
       OpenProducerRequest request, CallContext call) {
     return Async.ifAccepted(
         ProducerClaim.checkId(request.getProducerId()),
@@ -92,28 +93,6 @@ public final class OpenProducerHandler {
             topics
                 .find(request.getTopic(), request.getPartitionsList(), call)
                 .thenCompose(topic -> open(topic, request, call)));
-  }
-
-  /**
-   * Handles a client's OpenProducer. The Java client 0.1.0 hashes keys among the positions, and
-   * resumes an import by counting them. So it sees only the partitions of the producer's first
-   * opening.
-   */
-  public CompletableFuture<OpenProducerResponse> open(
-      OpenProducerRequest request, CallContext call) {
-    boolean seesAll =
-        request.getKnowsAddedLater() || request.getPartitionsCount() > 0 || !call.isOfJavaClient();
-    return findAndOpen(request, call).thenApply(opened -> seesAll ? opened : withoutAdded(opened));
-  }
-
-  private static OpenProducerResponse withoutAdded(OpenProducerResponse opened) {
-    return opened.toBuilder()
-        .clearPositions()
-        .addAllPositions(
-            opened.getPositionsList().stream()
-                .filter(position -> !position.getAddedLater())
-                .toList())
-        .build();
   }
 
   /**
@@ -205,7 +184,7 @@ public final class OpenProducerHandler {
             .setTopic(request.getTopic())
             .setProducerId(request.getProducerId())
             .build();
-    return findAndOpen(opening, call)
+    return open(opening, call)
         .thenApply(opened ->
             FenceProducerResponse.newBuilder()
                 .setProducerEpoch(opened.getProducerEpoch())

@@ -5,8 +5,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.producer.GrowthSeals;
 import dev.almadia.broker.partition.core.producer.KafkaProducers;
 import dev.almadia.broker.partition.core.producer.ProducerWrite;
@@ -15,7 +13,6 @@ import dev.almadia.broker.partition.core.record.ProducedBatch;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.recordid.Originals;
 import dev.almadia.broker.partition.core.transaction.Handles;
-import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.log.AppendConditions;
 import dev.almadia.broker.partition.log.AppendOutcome;
 import dev.almadia.broker.partition.log.LocalPartitions;
@@ -28,7 +25,6 @@ import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
 import dev.almadia.broker.transport.grpc.ByteSlices;
-import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.AppendKafkaRequest;
@@ -41,7 +37,6 @@ import dev.almadia.v1.PartitionResult;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -56,18 +51,18 @@ public final class PartitionAppender {
   private final BrokerContext broker;
   private final ProduceMeters meters;
   private final IgnoredIdsLog ignoredIds;
+  private final HandleChecks handles;
+  private final KafkaConfirmations confirmations;
 
-  // Set once, before the broker serves. The transaction services are built after this class.
-  private BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> handleCheck =
-      (handle, call) -> Async.refused(TransactionErrors.unknownLog());
-
-  // Set in the same way.
-  private KafkaConfirmations confirmations =
-      (sender, participant, index) -> Async.refused(TransactionErrors.unknownLog());
-
-  public PartitionAppender(Leaders leaders, LocalPartitions replicas) {
+  public PartitionAppender(
+      Leaders leaders,
+      LocalPartitions replicas,
+      HandleChecks handles,
+      KafkaConfirmations confirmations) {
     this.leaders = leaders;
     this.replicas = replicas;
+    this.handles = handles;
+    this.confirmations = confirmations;
     this.broker = leaders.broker();
     this.meters = new ProduceMeters(broker.meters());
     this.ignoredIds = new IgnoredIdsLog(broker::image);
@@ -83,15 +78,6 @@ public final class PartitionAppender {
           meters.failed(part.call().hop(), error);
           part.done().accept(new AppendResult.Failed(write.withPartition(error)));
         });
-  }
-
-  public void checkHandlesWith(
-      BiFunction<TransactionHandle, CallContext, CompletableFuture<?>> check) {
-    handleCheck = check;
-  }
-
-  public void confirmWith(KafkaConfirmations coordinators) {
-    confirmations = coordinators;
   }
 
   /** One write. Its steps run one at a time, each on the thread that completed the previous one. */
@@ -113,7 +99,7 @@ public final class PartitionAppender {
       TransactionHandle handle = part.conditions().transaction();
       return handle == null
           ? atLeader()
-          : handleCheck.apply(handle, part.call()).thenCompose(checked -> atLeader());
+          : handles.checkHandle(handle, part.call()).thenCompose(checked -> atLeader());
     }
 
     private CompletableFuture<AppendResult> atLeader() {
@@ -122,11 +108,6 @@ public final class PartitionAppender {
 
     @Override
     public Route route() {
-      if (part.conditions().isStaged() && !Features.isUsed(Feature.TRANSACTIONS, broker.image())) {
-        // This broker may hear of the finished upgrade in a moment. An older leader would ignore
-        // the handle.
-        return new Route.NoLeader(TransactionErrors.unknownLog());
-      }
       Route route = leaders.route(part.topic(), part.partition(), part.call().hop());
       Decision<Ok> writable =
           route instanceof Route.Local ? replicas.checkWritable() : Decision.ok();
@@ -260,8 +241,7 @@ public final class PartitionAppender {
 
     /** Decodes the answer to a forwarded write. */
     private AppendResult resultOf(List<PartitionResult> results) {
-      // A leader of an earlier version checks no checksum, so a flipped bit can change the
-      // partition.
+      // An answer about another partition, or with too many results, proves nothing.
       boolean isForeign = results.isEmpty() || results.get(0).getPartition() != part.partition();
       if (!isForeign && RecordOutcomes.areOf(results, part.batch().count())) {
         return new AppendResult.ById(RecordOutcomes.of(results));

@@ -65,7 +65,7 @@ public final class ProduceStreamOpener {
                 .find(request.getTopic(), request.getPartitionsList(), call)
                 .thenCompose(topic ->
                     isAttached
-                        ? CompletableFuture.completedFuture(attached(topic, request, call))
+                        ? CompletableFuture.completedFuture(attached(topic, request))
                         : raise(topic, request, call)));
   }
 
@@ -137,19 +137,14 @@ public final class ProduceStreamOpener {
     return new StreamNumbering.Owner(topic.name(), request.getProducerId(), epoch);
   }
 
-  private Opened attached(TopicImage topic, OpaqueProduceStreamOpen request, CallContext call) {
+  private Opened attached(TopicImage topic, OpaqueProduceStreamOpen request) {
     long epoch = request.getProducerEpoch();
     if (EpochGrowthCounts.opening(epoch) > topic.growthCount()) {
       throw new BrokerException(GrowthSeals.stale(topic.name(), topic.growthCount()));
     }
     ProduceStreamOpened.Builder answer = answer(topic).setProducerEpoch(epoch);
     if (epoch > 0) {
-      // The Java client 0.1.0 fails its batches unless it hears the count that it started with.
-      boolean keepsFirst =
-          call.isOfJavaClient() || request.getProducerId().startsWith(ProducerClaim.TRANSIENT);
-      answer.setPartitions(
-          topic.partitionsAt(
-              keepsFirst ? EpochGrowthCounts.first(epoch) : EpochGrowthCounts.opening(epoch)));
+      answer.setPartitions(topic.partitionsAt(EpochGrowthCounts.opening(epoch)));
     }
     return new Opened(
         topic,

@@ -477,7 +477,7 @@ public final class ProduceStreamSession implements StreamObserver<OpaqueProduceS
       StreamBatch first = pending.remove();
       unackedBytes -= first.holdsBudget ? first.bytes : 0;
       release(first);
-      BrokerError error = first.streamError(pending, numbering() != null, call);
+      BrokerError error = first.streamError(pending, numbering() != null);
       if (error != null) {
         end(error);
         return;

@@ -4,8 +4,6 @@ package dev.almadia.broker.partition.produce;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.metadata.core.topics.TopicDedup;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
@@ -47,16 +45,13 @@ public final class RecordRules {
                 group.getConfig().getScheduled() && QueueImage.queueOf(group, topic.name()) != null)
             .map(StoredQueueGroup::getGroup)
             .toList();
-    long windowMs = TopicDedup.windowMs(topic, image);
-    boolean awaitsUpgrade = windowMs > 0 && !Features.isUsed(Feature.NUMBERED_RECORD_IDS, image);
     long retentionMs = RetentionLimits.of(topic.config()).timeMs();
     boolean isKept =
         retentionMs == Long.MAX_VALUE
             || (!scheduled.isEmpty() && BuiltInRetention.isOf(topic))
             || scheduled.contains(topic.config().getRetentionGroup());
     return GetRecordRulesResponse.newBuilder()
-        .setDedupWindowMs(awaitsUpgrade ? 0 : windowMs)
-        .setDedupAwaitsUpgrade(awaitsUpgrade)
+        .setDedupWindowMs(TopicDedup.windowMs(topic, image))
         .setScheduled(!scheduled.isEmpty())
         .setRetentionTimeMs(isKept ? -1 : retentionMs)
         .build();

@@ -3,7 +3,6 @@ package dev.almadia.broker.partition.produce;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.partition.core.producer.ProducerErrors;
-import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.WriteOutcome;
@@ -75,12 +74,11 @@ final class StreamBatch {
    * @param later the stream's other pending batches
    * @param isNamed whether the producer has an id
    */
-  @Nullable BrokerError streamError(
-      Collection<StreamBatch> later, boolean isNamed, CallContext call) {
+  @Nullable BrokerError streamError(Collection<StreamBatch> later, boolean isNamed) {
     if (error == null) {
       return null;
     }
-    return withId(isEvicted() ? withDoubts(error, later, call) : error, isNamed);
+    return withId(isEvicted() ? withDoubts(error, later) : error, isNamed);
   }
 
   /**
@@ -110,19 +108,16 @@ final class StreamBatch {
 
   /**
    * Adds the later batches that may be stored. The producer can send all others again after it has
-   * opened, although its partitions remember nothing. Released Java clients open again only after a
-   * gap, and end with any other reason.
+   * opened, although its partitions remember nothing.
    */
-  private static BrokerError withDoubts(
-      BrokerError eviction, Collection<StreamBatch> later, CallContext call) {
+  private static BrokerError withDoubts(BrokerError eviction, Collection<StreamBatch> later) {
     List<String> doubtful =
         later.stream()
             .filter(StreamBatch::mayBeApplied)
             .map(one -> String.valueOf(one.batchId))
             .toList();
-    BrokerError told = call.isOfJavaClient() ? ProducerErrors.asGap(eviction) : eviction;
     return doubtful.size() > DOUBTFUL_BATCHES_MAX
-        ? told
-        : told.with("later_batches_in_doubt", String.join(",", doubtful));
+        ? eviction
+        : eviction.with("later_batches_in_doubt", String.join(",", doubtful));
   }
 }

@@ -161,11 +161,15 @@ public final class PartitionPoller {
         error -> executor.handOff(() -> end(() -> onError(polled, error, listener))));
   }
 
-  /** A backlog or a filter makes a read slow, and the other partitions would wait for it. */
+  /**
+   * A backlog makes a read slow, and the other partitions would wait for it. FetchPartitions takes
+   * neither a filter nor an end.
+   */
   private boolean sharesPoll(long offset, int waitMs) {
     return hadRecords
         && offset == highWatermark
         && spec.getFilter().getSerializedSize() == 0
+        && PartitionReader.endOffsetOf(spec) == Long.MAX_VALUE
         && shared.isWorthwhile(waitMs);
   }
 

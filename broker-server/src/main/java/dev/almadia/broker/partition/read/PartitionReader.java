@@ -25,7 +25,6 @@ import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
-import dev.almadia.internal.v1.PartitionPoll;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.EmptyReason;
@@ -306,14 +305,8 @@ public final class PartitionReader {
       if (shared == null) {
         return forwardAlone(brokerId);
       }
-      PartitionPoll poll =
-          PartitionPoll.newBuilder()
-              .setFetch(forwardedRequest(0))
-              .setTopicId(topic.topicId())
-              .setRaftGroupId(topic.partitions().get(spec.getPartition()).raftGroupId())
-              .build();
       return Async.inCall(
-          shared.poll(brokerId, poll, call.context()),
+          shared.poll(brokerId, forwardedRequest(0), topic.topicId(), call.context()),
           response ->
               response.getBatchesCount() == 0
                   ? forwardAlone(brokerId)

@@ -5,11 +5,12 @@ import com.google.common.collect.Lists;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
+import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
+import dev.almadia.internal.v1.OpaqueFetchPartitionsResponse;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
-import dev.almadia.internal.v1.PartitionPoll;
-import dev.almadia.internal.v1.PollPartitionsRequest;
-import dev.almadia.internal.v1.SharedPollServiceGrpc;
+import dev.almadia.v1.FetchPartitionsRequest;
+import dev.almadia.v1.FetchRequest;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import java.util.ArrayList;
@@ -17,25 +18,27 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 
 /**
- * Sends the long polls that one stream forwards to the same leader in one call. Any thread.
+ * Sends the long polls that one stream forwards to the same leader in one FetchPartitions. The
+ * leader checks the client's rights again, as it does for a forwarded Fetch. Any thread.
  *
  * <p>A shared poll only ever returns records. A partition that is idle, or whose read fails, gets a
  * Fetch of its own, which knows the errors and costs nothing while it waits.
  */
 public final class SharedPolls {
   /** The longest wait of a call. */
-  static final int WAIT_MS = 250;
+  private static final int WAIT_MS = 250;
 
   private static final int POLLS_MAX = 256;
 
   /** One slow read holds back the other partitions of its call for at most so long. */
   private static final int DEADLINE_MS = 2_000;
 
-  /** After a failed call, such as one to a broker of version 0.4, polls go alone for so long. */
+  /** After a failed call, polls go alone for so long. */
   private static final int PAUSE_MS = 10_000;
 
   private static final OpaqueFetchResponse NO_RECORDS = OpaqueFetchResponse.getDefaultInstance();
@@ -55,12 +58,15 @@ public final class SharedPolls {
   }
 
   private record Poll(
-      PartitionPoll request, Deadline idleAt, CompletableFuture<OpaqueFetchResponse> read) {}
+      FetchRequest fetch,
+      long topicId,
+      Deadline idleAt,
+      CompletableFuture<OpaqueFetchResponse> read) {}
 
   private final BrokerContext broker;
   private final Forwarder forwarder;
   private final Limits limits;
-  private final String principal;
+  private final Caller caller;
   private final IntSupplier partitionCount;
 
   // By broker id. Guarded by this.
@@ -71,7 +77,7 @@ public final class SharedPolls {
     this.broker = reads.leaders().broker();
     this.forwarder = reads.leaders().forwarder();
     this.limits = reads.sharedPollLimits();
-    this.principal = caller.principal();
+    this.caller = caller;
     this.partitionCount = partitionCount;
   }
 
@@ -80,10 +86,16 @@ public final class SharedPolls {
     return waitMs >= limits.idleMs() && partitionCount.getAsInt() >= limits.partitionsMin();
   }
 
-  /** Never fails. After a response without batches, the caller fetches alone. */
+  /**
+   * Never fails. After a response without batches, the caller fetches alone.
+   *
+   * @param fetch from an offset, without a filter or an end. The response may exceed its limit of
+   *     records
+   */
   CompletableFuture<OpaqueFetchResponse> poll(
-      int brokerId, PartitionPoll request, Context context) {
-    Poll poll = new Poll(request, broker.deadlineAfter(limits.idleMs()), new CompletableFuture<>());
+      int brokerId, FetchRequest fetch, long topicId, Context context) {
+    Poll poll =
+        new Poll(fetch, topicId, broker.deadlineAfter(limits.idleMs()), new CompletableFuture<>());
     context.addListener(ended -> poll.read().complete(NO_RECORDS), Runnable::run);
     gather(brokerId, poll);
     return poll.read();
@@ -123,27 +135,44 @@ public final class SharedPolls {
       polls.forEach(poll -> poll.read().complete(NO_RECORDS));
       return;
     }
-    var request =
-        PollPartitionsRequest.newBuilder()
-            .setPrincipal(principal)
-            .setAccessRevision(broker.access().revision());
-    polls.forEach(poll -> request.addPolls(poll.request()));
     Async.whenDone(
         forwarder.unary(
-            Forwarder.Destination.of(brokerId),
-            SharedPollServiceGrpc.getPollPartitionsMethod(),
-            request.build(),
+            Forwarder.Destination.of(brokerId).onBehalfOf(caller),
+            DataMethods.FETCH_PARTITIONS,
+            requestOf(polls),
             Forwarder.Effect.READ,
             broker.deadlineAfter(DEADLINE_MS)),
-        response -> onResponse(brokerId, polls, response.getReadsMap()),
+        response -> onResponse(brokerId, polls, response),
         error -> {
           pause(brokerId);
           polls.forEach(poll -> poll.read().complete(NO_RECORDS));
         });
   }
 
+  /** All polls of a stream accept the same codecs. */
+  private FetchPartitionsRequest requestOf(List<Poll> polls) {
+    var request =
+        FetchPartitionsRequest.newBuilder()
+            .setMaxBytes(limits.responseBytes())
+            .setMaxWaitMs(WAIT_MS)
+            .addAllAcceptCodecsValue(polls.getFirst().fetch().getAcceptCodecsValueList());
+    for (Poll poll : polls) {
+      request
+          .addPartitionsBuilder()
+          .setTopic(poll.fetch().getTopic())
+          .setTopicId(poll.topicId())
+          .setPartition(poll.fetch().getPartition())
+          .setOffset(poll.fetch().getPosition().getOffset())
+          .setMaxBytes(poll.fetch().getMaxBytes());
+    }
+    return request.build();
+  }
+
   /** The unread polls come first in the next call, so a full response starves none. */
-  private void onResponse(int brokerId, List<Poll> polls, Map<Integer, OpaqueFetchResponse> reads) {
+  private void onResponse(int brokerId, List<Poll> polls, OpaqueFetchPartitionsResponse answer) {
+    // The response of a read that has failed is empty.
+    Map<Integer, OpaqueFetchResponse> reads = new TreeMap<>();
+    answer.getPartitionsList().forEach(read -> reads.put(read.getIndex(), read.getResponse()));
     for (int index = 0; index < polls.size(); index++) {
       if (!reads.containsKey(index)) {
         gather(brokerId, polls.get(index));

@@ -2,11 +2,8 @@
 package dev.almadia.broker.partition.repair;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.repair.RepairPace;
-import dev.almadia.broker.partition.core.repair.Suspects;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -70,7 +67,6 @@ public final class EntryRepairs {
   /** Those that are due, and those whose pass runs. */
   private final Set<Long> busy = new TreeSet<>();
 
-  private boolean mayAskOthers;
   private int metadataLife;
 
   /** Reads the note of suspects. Blocks. */
@@ -90,9 +86,7 @@ public final class EntryRepairs {
             new RepairPass.RepairMeters(
                 Metric.REPAIRED_ENTRIES.counter(broker.meters()),
                 Metric.REPAIRED_BYTES.counter(broker.meters())));
-    Suspects suspects = note.read();
-    mayAskOthers = suspects.mayAskOthers();
-    suspects.ranges().forEach(this::suspect);
+    note.read().ranges().forEach(this::suspect);
   }
 
   private void suspect(Damage range) {
@@ -109,7 +103,6 @@ public final class EntryRepairs {
     if (broker.isStopping()) {
       return;
     }
-    mayAskOthers |= Features.isUsed(Feature.ENTRY_REPAIRS, broker.image());
     parts.store().takeDamage().forEach(this::suspect);
     long nowNanos = broker.nanoTime();
     Stream.concat(raft.withDamage().stream(), raft.withProblem().stream().filter(this::mayResume))
@@ -130,16 +123,14 @@ public final class EntryRepairs {
       }
     });
     beginPasses();
-    note.update(mayAskOthers);
+    note.update();
   }
 
   /** Whether a replica that did not start may still be repaired, so that its rebuild must wait. */
   public boolean mayHeal(long raftGroupId) {
     RepairPace pace = paces.get(raftGroupId);
     return mayResume(raftGroupId)
-        && (pace == null
-            || pace.mayHeal(
-                broker.nanoTime(), mayAskOthers && !raft.damage(raftGroupId).isEmpty()));
+        && (pace == null || pace.mayHeal(broker.nanoTime(), !raft.damage(raftGroupId).isEmpty()));
   }
 
   /** Two replicas of the metadata that a recovery has ended could elect a second leader. */
@@ -164,11 +155,7 @@ public final class EntryRepairs {
   }
 
   private void begin(long raftGroupId) {
-    RepairPass pass =
-        new RepairPass(
-            shared,
-            raftGroupId,
-            mayAskOthers ? shared.donors().of(raftGroupId) : List.of(broker.brokerId()));
+    RepairPass pass = new RepairPass(shared, raftGroupId, shared.donors().of(raftGroupId));
     Async.onTimer(
         broker,
         pass.run()

@@ -49,13 +49,12 @@ final class SuspectsNote {
   }
 
   /** Stores the known damage, if it has changed. */
-  void update(boolean mayAskOthers) {
+  void update() {
     if (isBusy) {
       return;
     }
     Suspects now =
         new Suspects(
-            mayAskOthers,
             broker.raft().withDamage().stream()
                 .flatMap(raftGroupId -> broker.raft().damage(raftGroupId).stream())
                 .limit(Suspects.RANGES_MAX)

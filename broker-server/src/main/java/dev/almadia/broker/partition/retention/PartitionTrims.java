@@ -165,7 +165,7 @@ public final class PartitionTrims {
                 "must be at most the high watermark, " + view.highWatermark()));
       }
       try {
-        PartitionLog log = partition.trims().log(view, before);
+        PartitionLog log = partition.batches().log(view, before);
         if (log.endOffset() < before) {
           throw new BrokerException(notNow()); // the leader's own disk is behind
         }

@@ -10,8 +10,8 @@ import dev.almadia.broker.partition.core.retention.RetentionHold;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
-import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.partition.log.Partition;
+import dev.almadia.broker.partition.log.TrimSearch;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReadPool;
@@ -205,12 +205,12 @@ public final class RetentionImpacts {
   private PartitionImpact measure(
       Partition partition, GroupView view, Rules rules, boolean isDiskLow) {
     try {
-      LogTrims trims = partition.trims();
-      TrimPoint cut = trims.preview(view, rules.limits(), RetentionHold.NONE);
+      TrimSearch search = partition.trimSearch();
+      TrimPoint cut = search.preview(view, rules.limits(), RetentionHold.NONE);
       TrimPoint now =
           rules.hold().equals(RetentionHold.NONE)
               ? cut
-              : trims.preview(view, rules.limits(), trims.effective(view, rules.hold()));
+              : search.preview(view, rules.limits(), search.effective(view, rules.hold()));
       return PartitionImpact.newBuilder()
           .setLogStartOffset(cut.startOffset())
           .setRecords(cut.records())

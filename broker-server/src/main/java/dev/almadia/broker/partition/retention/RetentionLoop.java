@@ -14,8 +14,8 @@ import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.retention.RetentionPace;
 import dev.almadia.broker.partition.core.retention.TrimPoint;
 import dev.almadia.broker.partition.log.LocalPartitions;
-import dev.almadia.broker.partition.log.LogTrims;
 import dev.almadia.broker.partition.log.RedriveFence;
+import dev.almadia.broker.partition.log.TrimSearch;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.LeaderDuties;
@@ -116,8 +116,8 @@ public final class RetentionLoop implements AutoCloseable {
     return view.groupId() >= MetadataImage.FIRST_PARTITION_RAFT_GROUP;
   }
 
-  private LogTrims logOf(long raftGroupId) {
-    return partitions.get(raftGroupId).trims();
+  private TrimSearch searchOf(long raftGroupId) {
+    return partitions.get(raftGroupId).trimSearch();
   }
 
   /** Gives the reads of one turn to the read pool, and starts no turn while they run. */
@@ -145,7 +145,7 @@ public final class RetentionLoop implements AutoCloseable {
         }
         // A follower caches its first batch too, when it is asked for its size.
         if (!view.leads() && isPartition(view)) {
-          logOf(view.groupId()).forget();
+          searchOf(view.groupId()).forget();
         }
       }
       pace.endTurn(!dueReads.isEmpty());
@@ -189,7 +189,7 @@ public final class RetentionLoop implements AutoCloseable {
 
     Trimmer(long raftGroupId) {
       this.raftGroupId = raftGroupId;
-      this.loggedBytes = logOf(raftGroupId).loggedBytes();
+      this.loggedBytes = partitions.get(raftGroupId).loggedBytes();
     }
 
     @Override
@@ -198,7 +198,7 @@ public final class RetentionLoop implements AutoCloseable {
       if (partition == null) {
         return;
       }
-      logOf(raftGroupId).removeUnreadable(view);
+      partitions.get(raftGroupId).trims().removeUnreadable(view);
       reportGrowth(partition);
       if (BuiltInRetention.isOf(partition.topic()) && mayHaveExpired(view, partition)) {
         spared.confirm(partition);
@@ -212,7 +212,7 @@ public final class RetentionLoop implements AutoCloseable {
 
     private void reportGrowth(PartitionOfTopic partition) {
       long earlierBytes = loggedBytes;
-      loggedBytes = logOf(raftGroupId).loggedBytes();
+      loggedBytes = partitions.get(raftGroupId).loggedBytes();
       if (partition.topic().config().getRetentionBytes() > 0) {
         pace.hasGrown(loggedBytes - earlierBytes);
       }
@@ -220,8 +220,8 @@ public final class RetentionLoop implements AutoCloseable {
 
     /** Whether time would remove records, if no dead letter and no unknown queue needed them. */
     private boolean mayHaveExpired(GroupView view, PartitionOfTopic partition) {
-      LogTrims log = logOf(raftGroupId);
-      LoggedBatch first = log.knownFirst(view);
+      TrimSearch log = searchOf(raftGroupId);
+      LoggedBatch first = partitions.get(raftGroupId).head().knownFirst(view);
       if (first == null) {
         return false;
       }
@@ -232,7 +232,7 @@ public final class RetentionLoop implements AutoCloseable {
     }
 
     private boolean isDueInObject(GroupView view, PartitionOfTopic partition) {
-      LogTrims log = logOf(raftGroupId);
+      TrimSearch log = searchOf(raftGroupId);
       return TopicTiering.wasEverOn(partition.topic().config())
           && nextObjectReadNanos - broker.nanoTime() <= 0
           && objectReads.get() < OBJECT_READS_MAX
@@ -260,7 +260,7 @@ public final class RetentionLoop implements AutoCloseable {
       GroupView view = broker.raft().view(raftGroupId);
       PartitionOfTopic partition = broker.image().partitionOf(raftGroupId);
       if (view != null && view.leads() && partition != null) {
-        LogTrims log = logOf(raftGroupId);
+        TrimSearch log = searchOf(raftGroupId);
         long search = fence().beginSearch();
         RetentionHold hold = log.effective(view, holds.of(partition));
         var _ = maybeApply(log.beyondInObject(view, limitsOf(view, partition), hold), search);
@@ -276,7 +276,7 @@ public final class RetentionLoop implements AutoCloseable {
 
     @Override
     public void close() {
-      logOf(raftGroupId).forget();
+      searchOf(raftGroupId).forget();
       fence().forgetTrims();
     }
 
@@ -294,12 +294,12 @@ public final class RetentionLoop implements AutoCloseable {
       if (cooldown != null && cooldown.failed() && isCoolingDown) {
         return false;
       }
-      LogTrims log = logOf(raftGroupId);
+      TrimSearch log = searchOf(raftGroupId);
       if (view.logStartOffset() == view.highWatermark()) {
-        return !log.trimsInTwoSteps()
+        return !partitions.get(raftGroupId).trims().trimsInTwoSteps()
             && TrimPoint.hasTooManyWithoutRecords(view.firstIndex(), view.appliedIndex());
       }
-      LoggedBatch first = log.knownFirst(view);
+      LoggedBatch first = partitions.get(raftGroupId).head().knownFirst(view);
       if (first == null) {
         return true;
       }
@@ -312,7 +312,7 @@ public final class RetentionLoop implements AutoCloseable {
 
     private RetentionLimits limitsOf(GroupView view, PartitionOfTopic partition) {
       RetentionLimits limits =
-          logOf(raftGroupId).effective(view, RetentionLimits.of(partition.topic().config()));
+          searchOf(raftGroupId).effective(view, RetentionLimits.of(partition.topic().config()));
       return BuiltInRetention.isOf(partition.topic())
           ? limits.sparing(spared.get(partition))
           : limits;
@@ -335,8 +335,8 @@ public final class RetentionLoop implements AutoCloseable {
     }
 
     private void trim(GroupView view, PartitionOfTopic partition) {
-      LogTrims log = logOf(raftGroupId);
-      LoggedBatch first = log.first(view);
+      TrimSearch log = searchOf(raftGroupId);
+      LoggedBatch first = partitions.get(raftGroupId).head().first(view);
       if (first != null && !isDue(view, partition)) {
         return; // It was due only because its first batch was unknown.
       }
@@ -351,7 +351,7 @@ public final class RetentionLoop implements AutoCloseable {
       if (trim.isNothing() || !fence().maybeTrim(search, trim.startOffset())) {
         return false;
       }
-      logOf(raftGroupId).trim(trim);
+      partitions.get(raftGroupId).trims().trim(trim);
       trims.increment();
       records.increment((double) trim.records());
       bytes.increment((double) trim.bytes());

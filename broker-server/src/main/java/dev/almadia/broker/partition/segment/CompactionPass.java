@@ -3,8 +3,6 @@ package dev.almadia.broker.partition.segment;
 
 import com.google.common.collect.Lists;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.segment.Joins;
@@ -158,8 +156,7 @@ final class CompactionPass {
           CompactionState.Builder state = partition.segments().list().compaction().toBuilder();
           state.setDeletesRemovedBefore(
               Math.max(state.getDeletesRemovedBefore(), survivors.deletesRemovedBefore()));
-          if (plan.endOffset() > partition.segments().list().compactedBefore()
-              && Features.isUsed(Feature.UNFINISHED_PASSES, work.broker.image())) {
+          if (plan.endOffset() > partition.segments().list().compactedBefore()) {
             state.setUnfinishedPassEnd(Math.max(state.getUnfinishedPassEnd(), plan.endOffset()));
           }
           return changes

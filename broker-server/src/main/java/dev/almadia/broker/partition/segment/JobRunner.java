@@ -10,7 +10,7 @@ import dev.almadia.broker.partition.core.segment.FirstSegment;
 import dev.almadia.broker.partition.core.segment.Job;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules;
-import dev.almadia.broker.partition.log.LogTrims;
+import dev.almadia.broker.partition.log.BatchLookup;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.tier.ObjectRequests.Lane;
 import dev.almadia.broker.partition.tier.Pins;
@@ -93,7 +93,7 @@ final class JobRunner {
 
   /** Reads the first batch that is in no segment; null if it is not on the disk yet. */
   @Nullable LoggedBatch firstUnrolled(GroupView view) {
-    return readLog(() -> partition.trims().firstUnrolled(view));
+    return readLog(() -> partition.head().firstUnrolled(view));
   }
 
   private CompletableFuture<Ok> adopt(PartitionOfTopic placed) {
@@ -159,16 +159,17 @@ final class JobRunner {
   }
 
   private CompletableFuture<Ok> listRolled(Job.Roll roll, Segment segment) {
-    long endBytes = readLog(() -> partition.trims().bytesBefore(segment.getEndOffset()));
+    long endBytes = readLog(() -> partition.batches().bytesBefore(segment.getEndOffset()));
     return changes.commit(roll.change(segment, endBytes), true, () -> true);
   }
 
   /** Chooses a roll's range at its start, since the log may have changed while the roll waited. */
   private Roll.Range rangeOf(Job.Roll roll) {
     GroupView view = changes.view();
-    long firstOffset = LogTrims.unrolledOffset(view, partition.segments().list());
+    long firstOffset = BatchLookup.unrolledOffset(view, partition.segments().list());
     long endOffset =
-        Math.min(partition.stableEnd(view), readLog(() -> partition.trims().log(view)).endOffset());
+        Math.min(
+            partition.stableEnd(view), readLog(() -> partition.batches().log(view)).endOffset());
     if (endOffset <= firstOffset) {
       throw SegmentChanges.outdated();
     }

@@ -18,7 +18,7 @@ import dev.almadia.broker.partition.core.segment.PlannerState.PassStage;
 import dev.almadia.broker.partition.core.segment.SegmentFacts;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.SegmentPlanner;
-import dev.almadia.broker.partition.log.LogTrims;
+import dev.almadia.broker.partition.log.BatchLookup;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -278,14 +278,14 @@ final class LedPartition {
     long queueBytes = partition.queueBytes();
     GroupView view = changes.view();
     return new SegmentFacts.Log(
-        LogTrims.unrolledOffset(view, partition.segments().list()),
+        BatchLookup.unrolledOffset(view, partition.segments().list()),
         partition.stableEnd(view),
         view.highWatermark(),
         view.appliedIndex(),
         partition.loggedBytes(),
         queueBytes,
         TopicCompaction.isOn(placed.topic().config())
-            ? partition.trims().effective(view, jobs.holds.of(placed))
+            ? partition.trimSearch().effective(view, jobs.holds.of(placed))
             : RetentionHold.NONE,
         partition.needsRoll(),
         partition::needsCut,

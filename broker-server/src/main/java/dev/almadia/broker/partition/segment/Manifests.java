@@ -3,8 +3,6 @@ package dev.almadia.broker.partition.segment;
 
 import com.google.common.collect.Iterables;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.segment.DocumentName;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.PageName;
@@ -133,8 +131,7 @@ final class Manifests {
   }
 
   private ManifestPages pagesOf(SegmentList list) {
-    return new ManifestPages(
-        list, work.limits, Features.isUsed(Feature.MANIFEST_PAGES, work.broker.image()));
+    return new ManifestPages(list, work.limits);
   }
 
   /**

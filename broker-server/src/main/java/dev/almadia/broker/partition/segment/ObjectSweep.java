@@ -119,7 +119,7 @@ final class ObjectSweep {
    */
   private Plan plan(ObjectStore store, Inspection found, List<Document> old, SegmentList own) {
     List<Document> older = old.subList(0, old.size() - 1);
-    ManifestPages ownPages = new ManifestPages(own, work.limits, false);
+    ManifestPages ownPages = new ManifestPages(own, work.limits);
     SegmentList kept = Documents.readManifest(store, old.get(older.size()), ownPages::page);
     if (kept == null) {
       return new Plan(List.of(), List.of(), List.of(), List.of());
@@ -132,7 +132,7 @@ final class ObjectSweep {
     return new Plan(
         garbage,
         older,
-        new ManifestPages(kept, work.limits, false).garbage(found.pages(), ownPages),
+        new ManifestPages(kept, work.limits).garbage(found.pages(), ownPages),
         Ownership.successors(garbage, oldest == null ? SegmentList.EMPTY : oldest, own));
   }
 

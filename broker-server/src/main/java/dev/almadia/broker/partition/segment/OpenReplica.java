@@ -6,7 +6,7 @@ import dev.almadia.broker.partition.core.retention.LoggedBatch;
 import dev.almadia.broker.partition.core.retention.RetentionLimits;
 import dev.almadia.broker.partition.core.segment.RollRules;
 import dev.almadia.broker.partition.core.segment.SegmentList;
-import dev.almadia.broker.partition.log.LogTrims;
+import dev.almadia.broker.partition.log.BatchLookup;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.shard.GroupView;
@@ -135,7 +135,7 @@ final class OpenReplica {
   void turn(GroupView view, RollRules rules, boolean mayOpen) {
     yieldsToWriters = rules.yieldsToWriters();
     SegmentList list = partition.segments().list();
-    long unrolledOffset = LogTrims.unrolledOffset(view, list);
+    long unrolledOffset = BatchLookup.unrolledOffset(view, list);
     alignWith(list.endOffset(), unrolledOffset);
     Open head = segments.peekFirst();
     if (head != null
@@ -172,7 +172,7 @@ final class OpenReplica {
     }
     try {
       if (first == null || first.nextOffset() <= unrolledOffset) {
-        first = partition.trims().loggedAt(unrolledOffset);
+        first = partition.batches().loggedAt(unrolledOffset);
       }
     } catch (StoreException e) {
       LOG.debug("the log of Raft group {} is not measured", partition.raftGroupId(), e);
@@ -241,7 +241,7 @@ final class OpenReplica {
     }
     // The list may have got segments that this replica did not roll, as after a restart.
     SegmentList list = partition.segments().list();
-    alignWith(list.endOffset(), LogTrims.unrolledOffset(view, list));
+    alignWith(list.endOffset(), BatchLookup.unrolledOffset(view, list));
     Roll roll = growing();
     long endOffset = partition.stableEnd(view);
     if (roll == null || roll.nextOffset() >= endOffset) {

@@ -120,9 +120,7 @@ final class Roll {
   CompletableFuture<Segment> finish(String name, Range range) {
     return work.paced(() -> step(range))
         .thenApply(ok -> {
-          if (work.usesIndexChecksums()) {
-            writer.addIndexChecksum();
-          }
+          writer.addIndexChecksum();
           return withLosses(writer.finish().setName(name).setFirstOffset(firstOffset));
         });
   }
@@ -137,7 +135,7 @@ final class Roll {
           Math.max(writer.endOffset(), losses.get(losses.size() - 1).getToOffset()));
     }
     if (!losses.isEmpty() && writer.records() == 0) {
-      long appendTimeMs = partition.trims().loggedAt(firstOffset).appendTimeMs();
+      long appendTimeMs = partition.batches().loggedAt(firstOffset).appendTimeMs();
       segment.setFirstAppendMs(appendTimeMs).setLastAppendMs(appendTimeMs);
     }
     return segment.addAllLost(LostRanges.within(losses, 0, segment.getEndOffset())).build();

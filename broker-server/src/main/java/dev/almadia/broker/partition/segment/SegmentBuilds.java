@@ -103,9 +103,7 @@ final class SegmentBuilds {
 
   private SegmentWriter writerOf(NewFile file, boolean indexesKeys) {
     SegmentWriter writer = new SegmentWriter(file::write, limits.blockBytes(), indexesKeys);
-    if (work.usesIndexChecksums()) {
-      writer.addIndexChecksum();
-    }
+    writer.addIndexChecksum();
     return writer;
   }
 

@@ -7,8 +7,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Lineage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.routing.Async;
@@ -81,9 +79,9 @@ final class SegmentChanges {
         StoreException.Reason.NOT_FOUND, "the leader or the list has changed");
   }
 
-  /** This leader's epoch, if the cluster has epochs. */
+  /** This leader's epoch. It is drawn at its first use. */
   int epoch() {
-    if (epoch == Lineage.NONE && Features.isUsed(Feature.LINEAGE, work.broker.image())) {
+    if (epoch == Lineage.NONE) {
       epoch = 1 + work.broker.random(Integer.MAX_VALUE);
     }
     return epoch;

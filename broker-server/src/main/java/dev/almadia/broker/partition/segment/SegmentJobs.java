@@ -3,8 +3,6 @@ package dev.almadia.broker.partition.segment;
 
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.partition.core.scrub.ScrubPace;
@@ -217,7 +215,7 @@ public final class SegmentJobs implements AutoCloseable {
       turnLateMs = 0;
       turnBackupAgeMs = work.bucket.catalogReport().getBackupAgeMs();
       turnUploadLateMs = Math.max(0, turnBackupAgeMs - work.bucket.config().manifestMs());
-      return Features.isUsed(Feature.SEGMENTS, broker.image());
+      return true;
     }
 
     @Override

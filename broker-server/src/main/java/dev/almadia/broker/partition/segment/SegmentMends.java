@@ -4,8 +4,6 @@ package dev.almadia.broker.partition.segment;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.SegmentSalvage;
 import dev.almadia.broker.partition.log.Partition;
@@ -57,10 +55,7 @@ final class SegmentMends {
    * readers get a stand-in with the batches that do.
    */
   CompletableFuture<Ok> mend(Partition partition, Segment segment) {
-    List<Integer> others =
-        Features.isUsed(Feature.ENTRY_REPAIRS, work.broker.image())
-            ? othersOf(partition).stream().filter(work.broker::isReachable).toList()
-            : List.of();
+    List<Integer> others = othersOf(partition).stream().filter(work.broker::isReachable).toList();
     Copies copies = new Copies(partition, segment, others);
     SegmentShelf shelf = partition.segments().shelf();
     return survey(copies)

@@ -4,8 +4,6 @@ package dev.almadia.broker.partition.segment;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.segment.KeptFiles;
@@ -231,10 +229,6 @@ public final class SegmentWork implements Executor {
         && (known == null
             ? image.isDeleted(raftGroupId)
             : !known.partition().touches(broker.brokerId()));
-  }
-
-  boolean usesIndexChecksums() {
-    return Features.isUsed(Feature.INDEX_CHECKSUMS, broker.image());
   }
 
   /** A name for the file of an open segment. No segment has one like it. */

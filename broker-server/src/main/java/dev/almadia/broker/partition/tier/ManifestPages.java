@@ -36,13 +36,9 @@ public final class ManifestPages {
 
   private final SegmentListState manifest;
 
-  /**
-   * Cuts a list.
-   *
-   * @param mayName whether the cluster has the feature level for a manifest with pages
-   */
-  public ManifestPages(SegmentList list, SegmentLimits limits, boolean mayName) {
-    boolean names = mayName && list.uploadedCount() >= limits.mergedMax();
+  /** Cuts a list. A short one stays whole. */
+  public ManifestPages(SegmentList list, SegmentLimits limits) {
+    boolean names = list.uploadedCount() >= limits.mergedMax();
     SegmentListState.Builder rest = list.state().toBuilder().clearSegments();
     List<Segment> run = new ArrayList<>();
     for (Segment segment : list.segments()) {

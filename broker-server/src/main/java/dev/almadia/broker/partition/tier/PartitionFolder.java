@@ -10,7 +10,6 @@ import dev.almadia.broker.partition.core.segment.SegmentSummary;
 import dev.almadia.broker.partition.core.segment.Stamp;
 import dev.almadia.broker.partition.core.segment.TieringRules;
 import dev.almadia.broker.partition.core.segment.TieringRules.Manifest;
-import dev.almadia.broker.partition.tier.SavedPartition.Origin;
 import dev.almadia.internal.v1.Segment;
 import dev.almadia.raft.store.StoreException;
 import dev.almadia.storage.objects.ObjectStore;
@@ -99,10 +98,8 @@ final class PartitionFolder {
         intact == null
             ? new Manifest(keys, raftGroupId, "", rebuild(head, all))
             : new Manifest(keys, raftGroupId, intact.document().key(), intact.content());
-    Origin origin =
-        intact == null && !manifest.list().state().equals(SegmentList.EMPTY.state())
-            ? Origin.REBUILT
-            : numbered.size() == 1 && isNewest(manifest, manifests) ? Origin.NEWEST : Origin.CHOSEN;
+    boolean isRebuilt =
+        intact == null && !manifest.list().state().equals(SegmentList.EMPTY.state());
     Set<String> lost = checkObjects(manifest.list());
     // With several histories, later records are expected, and the report names the histories.
     if (intact != null && numbered.size() == 1 && hasRecordsAfter(manifest.list())) {
@@ -119,19 +116,7 @@ final class PartitionFolder {
               .setLastWriteMs(one.map(some -> some.newest().writtenMs()).orElse(0L))
               .build());
     }
-    return new SavedPartition(manifest, origin, lost, gaps, found, warnings);
-  }
-
-  /**
-   * Whether version 0.3.0 would take this manifest: the newest one, whose first copy must exist.
-   */
-  private static boolean isNewest(Manifest manifest, List<Document> all) {
-    if (all.isEmpty()) {
-      return true;
-    }
-    Document newest = all.get(all.size() - 1);
-    return newest.key().equals(manifest.key())
-        && newest.copies().stream().anyMatch(copy -> copy.name().equals(newest.name()));
+    return new SavedPartition(manifest, isRebuilt, lost, gaps, found, warnings);
   }
 
   private void doubt(long fromOffset, String message) {

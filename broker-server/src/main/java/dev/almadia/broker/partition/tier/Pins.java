@@ -12,7 +12,6 @@ import dev.almadia.broker.partition.core.segment.DocumentName;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.core.segment.TieringRules.Manifest;
-import dev.almadia.broker.partition.tier.SavedPartition.Origin;
 import dev.almadia.internal.v1.SegmentListState;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
@@ -30,31 +29,22 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The topic's source names each manifest. A rebuilt list is saved as a manifest first, in {@code
  * OWN_CLUSTER/restores/SOURCE_CLUSTER/ID/GROUP/manifests/}.
- *
- * <p>Below feature level 3, a source cannot name manifests, and a leader takes the newest. If that
- * could be a wrong one, all lists are saved, and the source names their folder as its cluster. So
- * leaders of version 0.3.0 adopt them too.
  */
 public final class Pins {
   private static final String RESTORES = "restores/";
   private static final int ID_CHARS = 16;
 
   /** What a plan keeps of a partition. Only a rebuilt list stays in memory. */
-  public record Pin(long raftGroupId, Origin origin, String key, @Nullable SegmentList rebuilt) {
+  public record Pin(long raftGroupId, String key, @Nullable SegmentList rebuilt) {
     public static Pin of(SavedPartition saved) {
       Manifest manifest = saved.manifest();
       return new Pin(
-          manifest.raftGroupId(),
-          saved.origin(),
-          manifest.key(),
-          saved.origin() == Origin.REBUILT ? manifest.list() : null);
+          manifest.raftGroupId(), manifest.key(), saved.isRebuilt() ? manifest.list() : null);
     }
   }
 
   private final ObjectKeys source;
   private final List<Pin> pins;
-  private final boolean namesManifests;
-  private final boolean savesAll;
 
   /** Where lists are saved. The same lists get the same folder. */
   private final ObjectKeys folder;
@@ -63,13 +53,10 @@ public final class Pins {
    * Writes nothing yet.
    *
    * @param pins by partition
-   * @param namesManifests whether the cluster has the feature level for that
    */
-  public Pins(ObjectKeys own, String sourceId, List<Pin> pins, boolean namesManifests) {
+  public Pins(ObjectKeys own, String sourceId, List<Pin> pins) {
     this.source = new ObjectKeys(sourceId);
     this.pins = pins;
-    this.namesManifests = namesManifests;
-    this.savesAll = !namesManifests && pins.stream().anyMatch(pin -> pin.origin != Origin.NEWEST);
     Hasher id = Hashing.sha256().newHasher();
     for (Pin pin : pins) {
       id.putLong(pin.raftGroupId).putString(pin.key, StandardCharsets.UTF_8);
@@ -82,7 +69,10 @@ public final class Pins {
             own.top() + RESTORES + source.top() + id.hash().toString().substring(0, ID_CHARS));
   }
 
-  /** The cluster that has uploaded the records, given the cluster id of a source. */
+  /**
+   * The cluster that has uploaded the records. A source from before version 0.4.0 may name a folder
+   * of saved lists as its cluster.
+   */
   public static String clusterOf(String sourceId) {
     List<String> names = Splitter.on('/').splitToList(sourceId);
     return names.get(Math.max(0, names.size() - 2));
@@ -91,40 +81,33 @@ public final class Pins {
   /** The source for the topic's settings. It is valid after {@link #save}. */
   public RestoreSource source(int history) {
     RestoreSource.Builder from =
-        RestoreSource.newBuilder().setClusterId((savesAll ? folder : source).clusterId());
-    pins.forEach(pin -> from.addGroupIds(pin.raftGroupId));
-    if (namesManifests) {
-      from.setHistory(history);
-      for (Pin pin : pins) {
-        from.addManifests(
-            pin.rebuilt == null
-                ? pin.key.substring(pin.key.lastIndexOf('/') + 1)
-                : keyOf(pin, portable(pin, pin.rebuilt)));
-      }
+        RestoreSource.newBuilder().setClusterId(source.clusterId()).setHistory(history);
+    for (Pin pin : pins) {
+      from.addGroupIds(pin.raftGroupId);
+      from.addManifests(
+          pin.rebuilt == null
+              ? pin.key.substring(pin.key.lastIndexOf('/') + 1)
+              : keyOf(pin, portable(pin, pin.rebuilt)));
     }
     return from.build();
   }
 
   /** Whether {@link #save} writes anything. */
   public boolean needsSaving() {
-    return savesAll || pins.stream().anyMatch(pin -> pin.rebuilt != null);
+    return pins.stream().anyMatch(pin -> pin.rebuilt != null);
   }
 
   /** Writes the lists that no manifest of the source can stand for. */
   public void save(ObjectStore store) {
     for (Pin pin : pins) {
-      SegmentList list =
-          savesAll && !pin.key.isEmpty()
-              ? Backups.manifest(store, source, pin.raftGroupId, pin.key).list()
-              : pin.rebuilt;
-      if (list != null) {
-        SegmentList saved = portable(pin, list);
+      if (pin.rebuilt != null) {
+        SegmentList saved = portable(pin, pin.rebuilt);
         Documents.write(store, keyOf(pin, saved), saved.state());
       }
     }
   }
 
-  /** A list that names its objects by their whole keys, and that version 0.3.0 can read. */
+  /** A list that names its objects by their whole keys. */
   private SegmentList portable(Pin pin, SegmentList list) {
     SegmentListState.Builder state = list.state().toBuilder().clearLineage().clearRestore();
     for (int number = 0; number < list.uploadedCount(); number++) {
@@ -171,10 +154,10 @@ public final class Pins {
     SavedPartition saved =
         SavedCluster.read(store, "source", source.clusterId(), 1, isOwn ? lineage : null)
             .partition(store, source.raftGroupId());
-    if (saved.origin() != Origin.REBUILT) {
+    if (!saved.isRebuilt()) {
       return saved.manifest();
     }
-    Pins pins = new Pins(own, source.clusterId(), List.of(Pin.of(saved)), true);
+    Pins pins = new Pins(own, source.clusterId(), List.of(Pin.of(saved)));
     pins.save(store);
     return pinned(store, pins.source, source.raftGroupId(), pins.source(1).getManifests(0));
   }

@@ -20,12 +20,13 @@ import java.util.stream.Stream;
  * What the store has of one partition in one history.
  *
  * @param manifest without a key if it has none, or if its list was rebuilt
+ * @param isRebuilt whether its list was rebuilt, because no intact manifest has it
  * @param lost the names of its segments whose objects are missing or have a wrong size
  * @param gaps without the partition's number
  */
 public record SavedPartition(
     Manifest manifest,
-    Origin origin,
+    boolean isRebuilt,
     Set<String> lost,
     List<RestoreGap> gaps,
     List<StoreHistory> histories,
@@ -33,14 +34,6 @@ public record SavedPartition(
 
   /** A report names this many gaps of a partition, and then one range with all others. */
   private static final int GAPS_MAX = 20;
-
-  /** Where the list comes from. */
-  public enum Origin {
-    /** The folder has one history, so version 0.3.0 would adopt the same list. */
-    NEWEST,
-    CHOSEN,
-    REBUILT
-  }
 
   /** A range that is known to be lacking. */
   public static RestoreGap gap(long fromOffset, long toOffset, String why) {
@@ -59,7 +52,7 @@ public record SavedPartition(
   SavedPartition withDoubt(String message) {
     return new SavedPartition(
         manifest,
-        origin,
+        isRebuilt,
         lost,
         Stream.concat(gaps.stream(), Stream.of(doubt(0, message))).toList(),
         histories,
@@ -93,7 +86,7 @@ public record SavedPartition(
           .setNewestAppendMs(Math.max(report.getNewestAppendMs(), segment.getLastAppendMs()))
           .setExpiredRecords(report.getExpiredRecords() + expired);
     }
-    if (origin == Origin.REBUILT) {
+    if (isRebuilt) {
       report.addRebuiltPartitions(partition);
     }
     if (!gaps.isEmpty()) {

@@ -140,11 +140,6 @@ public record CallContext(
         connection instanceof SocketAddress address ? address : null, method.getFullMethodName());
   }
 
-  /** Whether the user agent is that of the Java client, of any version. */
-  public boolean isOfJavaClient() {
-    return requestedBy.contains("almadia-java (");
-  }
-
   /** The call's deadline, null if it has none. */
   public @Nullable Deadline deadline() {
     return context.getDeadline();

@@ -11,7 +11,6 @@ import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.core.kafka.GroupCode;
 import dev.almadia.broker.coordinator.core.kafka.KafkaCoordinator;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.partition.core.transaction.Handles;
 import dev.almadia.internal.v1.CloseTransactions;
@@ -27,6 +26,7 @@ import dev.almadia.internal.v1.TransactionalIdRecord;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryDraft;
 import dev.almadia.raft.core.EntryId;
+import dev.almadia.raft.core.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,15 +39,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AdmissionTest {
-  private static final int LEVEL = Feature.REPLACED_IDS.level();
-  private static final int LEVEL_BEFORE_OWNERS = Feature.OWNERS.level() - 1;
   private static final String NOTE = "n".repeat(400);
 
   private MemoryBounds memory;
   private CoordinatorCapacities capacities;
   private CoordinatorMachine machine;
-  private boolean hasOwners = true;
-  private int level = LEVEL;
   private long index;
   private long nowMs = 1_000_000;
 
@@ -84,10 +80,8 @@ class AdmissionTest {
 
   @Test
   void groupsStoredAboveTheBoundRejoinCommitAndGrowALittle() {
-    hasOwners = false;
     fill(n -> passes("", commit("run-" + n, 10, NOTE)));
     start(256 << 10, machine.checkpoint());
-    hasOwners = true;
 
     assertThat(passes("ads", commit("run-0", 12, NOTE))).isTrue();
     assertThat(passes("ads", commit("run-0", 500, NOTE))).isFalse();
@@ -118,7 +112,7 @@ class AdmissionTest {
   void proposalsInFlightAndUnstoredMembersCountUntilTheyEnd() {
     List<Admission> inFlight = new ArrayList<>();
     fill(n ->
-        inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build(), LEVEL))
+        inFlight.add(machine.admit(commit("run-" + n, 10, NOTE).build()))
             && inFlight.get(n).draft(0, 0) != null);
     inFlight.forEach(Admission::end);
     KafkaCoordinator leader = new KafkaCoordinator(machine, topic -> true, () -> nowMs);
@@ -142,16 +136,6 @@ class AdmissionTest {
             joinClassic(
                 new KafkaCoordinator(machine, topic -> true, () -> nowMs), "shop", "old", 100))
         .isEmpty();
-  }
-
-  @Test
-  void entriesHaveNoNewFieldsBeforeTheFeature() {
-    GroupCommand plain = heartbeat("billing", "a").build();
-
-    EntryDraft draft =
-        machine.admit(plain.toBuilder().setOwner("ads").build(), LEVEL_BEFORE_OWNERS).draft(0, 0);
-
-    assertThat(Objects.requireNonNull(draft).payload()).isEqualTo(plain.toByteArray());
   }
 
   @Test
@@ -253,11 +237,11 @@ class AdmissionTest {
   void pendingIdsReplaceDifferentOnesAndSpareOneThatBecameBusy() {
     startIdsOneASecond(2_000);
     List<String> before = ids();
-    Admission failed = machine.admit(init(idOf(2_000)).setOwner("ads").build(), level);
+    Admission failed = machine.admit(init(idOf(2_000)).setOwner("ads").build());
     failed.end();
     List<Admission> pending =
         Stream.of(add(before.get(0), 1), init(idOf(2_001)), init(idOf(2_002)))
-            .map(command -> machine.admit(command.setOwner("ads").build(), level))
+            .map(command -> machine.admit(command.setOwner("ads").build()))
             .toList();
 
     for (Admission one : pending) {
@@ -275,15 +259,6 @@ class AdmissionTest {
     assertThat(run("ads", init("new")).getKafkaTransaction().getError())
         .isEqualTo(GroupCode.CONCURRENT_TRANSACTIONS.number());
     assertThat(passes("ads", init(idOf(0))) && passes("ads", init("new"))).isTrue();
-  }
-
-  @Test
-  void beforeReplacedIdsANewIdIsNeitherRefusedNorNamesOthers() {
-    level = LEVEL - 1;
-
-    assertThat(IntStream.range(0, 5_000)).allMatch(n -> passes("ads", init(idOf(n))));
-
-    assertThat(ids()).hasSize(5_000);
   }
 
   @Test
@@ -311,10 +286,8 @@ class AdmissionTest {
   }
 
   @Test
-  void idsPassTheBoundBeforeTheFeatureAndTheIdleOnesGoAfterIt() {
-    hasOwners = false;
-    assertThat(IntStream.range(0, 5_000)).allMatch(n -> passes("", init("run-" + n)));
-    hasOwners = true;
+  void idleIdsThatAnOldLogHoldsAboveTheBoundGo() {
+    IntStream.range(0, 5_000).forEach(n -> replay(init("run-" + n)));
     assertThat(machine.transactions().hasEvictable(nowMs)).isFalse();
     nowMs += FrozenLimits.CASUAL_ID_IDLE_MS;
     assertThat(machine.transactions().hasEvictable(nowMs)).isTrue();
@@ -414,11 +387,15 @@ class AdmissionTest {
     return !result.hasFailure() && result.getKafkaTransaction().getError() == 0;
   }
 
+  /** Applies an entry that no leader has admitted, as old logs have them. */
+  private void replay(GroupCommand.Builder command) {
+    byte[] payload = command.setTimeMs(nowMs).build().toByteArray();
+    machine.apply(
+        Entry.seal(1, new EntryId(1, ++index), new EntryDraft(EntryKind.CONTROL, 0, 0, payload)));
+  }
+
   private GroupResult run(String principal, GroupCommand.Builder command) {
-    Admission admission =
-        machine.admit(
-            command.setOwner(principal).setTimeMs(nowMs).build(),
-            hasOwners ? level : LEVEL_BEFORE_OWNERS);
+    Admission admission = machine.admit(command.setOwner(principal).setTimeMs(nowMs).build());
     EntryDraft draft = admission.draft(0, 0);
     if (draft == null) {
       return admission.refused();

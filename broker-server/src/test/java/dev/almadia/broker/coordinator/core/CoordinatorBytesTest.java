@@ -152,7 +152,6 @@ class CoordinatorBytesTest {
       assertThat(toy.machine.groupBytes())
           .isGreaterThanOrEqualTo(checkpoint.length)
           .isEqualTo(restored.groupBytes());
-      assertThat(toy.machine.bytesWithoutMembers()).isEqualTo(restored.bytesWithoutMembers());
     }
   }
 

@@ -226,7 +226,7 @@ class KafkaCoordinatorTest {
   }
 
   @Test
-  void theBytesOfAGroupAndOfACoordinatorAreBounded() {
+  void theBytesOfAGroupAreBounded() {
     startGeneration("a");
     ByteString bytes = ByteString.copyFrom(new byte[KafkaGroup.BYTES_MAX]);
     var huge =
@@ -242,9 +242,6 @@ class KafkaCoordinatorTest {
         .setMetadata(bytes.substring(1_000));
     send(large.setGroup("one"));
     assertThat(call(large)).isEqualTo(GroupCode.GROUP_MAX_SIZE_REACHED);
-    send(large.setGroup("two"));
-    send(large.setGroup("three"));
-    assertThat(call(large.setGroup("four"))).isEqualTo(GroupCode.COORDINATOR_NOT_AVAILABLE);
   }
 
   @Test
@@ -261,23 +258,6 @@ class KafkaCoordinatorTest {
 
     assertThat(call(large.setSender(identity("a")))).isEqualTo(GroupCode.NONE);
     assertThat(call(sync("a").setGeneration(2))).isEqualTo(GroupCode.NONE);
-  }
-
-  @Test
-  @Tag("integration")
-  void aNewcomerThatDoesNotFitBesideTheOffsetsStartsNoRebalance() {
-    startGeneration("a");
-    call(sync("a"));
-    CoordinatorBytesTest.fillWithOffsets(replica);
-    var large = join("b");
-    large
-        .getJoinBuilder()
-        .getMemberBuilder()
-        .getProtocolsBuilder(0)
-        .setMetadata(ByteString.copyFrom(new byte[3 << 20]));
-
-    assertThat(call(large)).isEqualTo(GroupCode.COORDINATOR_NOT_AVAILABLE);
-    assertThat(call(from("a").setHeartbeat(true))).isEqualTo(GroupCode.NONE);
   }
 
   @Test

@@ -38,9 +38,7 @@ class NumberedIdsTwinTest {
   private static final long TERM = 1;
   private static final AppendValidator.Limits LIMITS =
       new AppendValidator.Limits(
-          10,
-          new IdWindows.Window(new DedupSetting(1, 3_600_000), Long.MAX_VALUE, 10_000, false),
-          true);
+          10, new IdWindows.Window(new DedupSetting(1, 3_600_000), Long.MAX_VALUE, 10_000, false));
 
   /** A client's batch. Texts that begin with - have no id, and those with ^ are known elsewhere. */
   private record Batch(List<String> texts, ProducerWrite.Part part) {}

@@ -102,7 +102,7 @@ class ManifestPagesTest {
   }
 
   private static ManifestPages cut(SegmentList list) {
-    return new ManifestPages(list, LIMITS, true);
+    return new ManifestPages(list, LIMITS);
   }
 
   private Document write(ManifestPages pages, Set<String> stored) {
@@ -173,11 +173,9 @@ class ManifestPagesTest {
   }
 
   @Test
-  void aShortListAndOneBelowTheFeatureLevelStayWhole() {
+  void aShortListStaysWhole() {
     upload(3);
     assertThat(cut(list()).manifest()).isEqualTo(list().state());
-    upload(100);
-    assertThat(new ManifestPages(list(), LIMITS, false).manifest()).isEqualTo(list().state());
   }
 
   @Test

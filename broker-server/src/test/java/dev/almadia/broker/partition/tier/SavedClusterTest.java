@@ -45,7 +45,7 @@ class SavedClusterTest {
 
   @BeforeEach
   void open() {
-    store = new StoreAddress("file:" + folder, "", "", "").open();
+    store = StoreAddress.of(folder).open();
   }
 
   private String dated(String key) {
@@ -170,7 +170,7 @@ class SavedClusterTest {
 
     assertThat(ends(1)).containsExactly(10L);
     assertThat(gaps()).isEmpty();
-    assertThat(saved(1).origin()).isEqualTo(SavedPartition.Origin.NEWEST);
+    assertThat(saved(1).isRebuilt()).isFalse();
   }
 
   @Test
@@ -370,9 +370,8 @@ class SavedClusterTest {
     assertThat(cluster.problems(store).toString()).contains("cannot be read", "old/@9");
   }
 
-  private RestoreSource pinned(int history, boolean namesManifests) {
-    Pins pins =
-        new Pins(NEW, KEYS.clusterId(), List.of(Pins.Pin.of(saved(history))), namesManifests);
+  private RestoreSource pinned(int history) {
+    Pins pins = new Pins(NEW, KEYS.clusterId(), List.of(Pins.Pin.of(saved(history))));
     pins.save(store);
     return pins.source(history);
   }
@@ -382,7 +381,7 @@ class SavedClusterTest {
     Writer copy = started(1);
     Writer writer = copy.restarted(2);
     String first = writer.upload(10);
-    String pin = pinned(1, true).getManifests(0);
+    String pin = pinned(1).getManifests(0);
     String second = writer.upload(10);
     assertThat(ends(Pins.pinned(store, KEYS, GROUP, pin))).containsExactly(10L);
 
@@ -393,23 +392,6 @@ class SavedClusterTest {
     copy.restarted(3).upload(1);
     assertThatThrownBy(() -> Pins.pinned(store, KEYS, GROUP, pin))
         .isInstanceOf(ObjectStoreException.class);
-  }
-
-  @Test
-  void belowLevel3TheChosenListIsTheNewestManifestOfTheSourcesFolder() {
-    Writer copy = started(Lineage.NONE);
-    copy.upload(10);
-    assertThat(pinned(1, false).getClusterId()).isEqualTo("old");
-    note(copy.restarted(Lineage.NONE).upload(10));
-    List.of(1, 1).forEach(copy.restarted(Lineage.NONE)::upload);
-
-    RestoreSource source = pinned(2, false);
-
-    assertThat(source.getAllFields().keySet()).allMatch(field -> field.getNumber() <= 2);
-    assertThat(Pins.clusterOf(source.getClusterId())).isEqualTo("old");
-    Manifest adopted = Backups.manifest(store, new ObjectKeys(source.getClusterId()), GROUP, "");
-    assertThat(ends(adopted)).containsExactly(10L, 20L);
-    assertThat(adopted.list().segments()).allMatch(one -> Bucket.has(store, one.getSource()));
   }
 
   @Test

@@ -167,7 +167,7 @@ class UploadedSegmentsTest {
   private boolean isOverdue() {
     cluster.runFor(5_000);
     return partitionOn(1)
-        .trims()
+        .trimSearch()
         .isOverdueInObject(
             partitionOn(1).view(), RetentionLimits.of(config.build()), RetentionHold.NONE);
   }

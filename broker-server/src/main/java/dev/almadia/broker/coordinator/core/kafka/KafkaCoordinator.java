@@ -46,9 +46,6 @@ public final class KafkaCoordinator {
     /** Whether the group can take Kafka members now. */
     GroupCode checkJoin(String group);
 
-    /** The groups' size in a checkpoint, without the records of Kafka members. */
-    long bytesWithoutMembers();
-
     /** Whether the leader's members of a group may grow by so much. */
     boolean admitsMembers(String group, String principal, long heapBytes);
 
@@ -62,7 +59,6 @@ public final class KafkaCoordinator {
   private static final class Loaded {
     private final KafkaGroup group;
     private int steps;
-    private long bytes;
     private long heapBytes;
     private long dueMs;
     private GroupCode closedBy = GroupCode.NONE;
@@ -79,8 +75,6 @@ public final class KafkaCoordinator {
 
   /** The replies that the running call has caused. */
   private final List<Reply> outbox = new ArrayList<>();
-
-  private long bytes;
 
   /** Late steps of an ended leadership must not change what the next one counts. */
   private boolean isClosed;
@@ -117,9 +111,6 @@ public final class KafkaCoordinator {
   }
 
   private void measure(Loaded loaded) {
-    bytes -= loaded.bytes;
-    loaded.bytes = loaded.group.bytes();
-    bytes += loaded.bytes;
     loaded.dueMs = loaded.group.dueMs();
   }
 
@@ -173,30 +164,14 @@ public final class KafkaCoordinator {
     return room == GroupCode.NONE ? stored.checkJoin(request.getGroup()) : room;
   }
 
+  /** Only growth needs room, so the groups of a full coordinator can still rebalance. */
   private GroupCode checkRoom(KafkaGroupRequest request, KafkaGroup group) {
-    if (!hasRoom(request, group)) {
-      return request.hasPrincipal()
-          ? GroupCode.GROUP_MAX_SIZE_REACHED
-          : GroupCode.COORDINATOR_NOT_AVAILABLE;
-    }
-    return stored.admitsMembers(
-            request.getGroup(), request.getPrincipal(), group.addedHeapBytes(request))
+    boolean hasPlace = !group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX;
+    return hasPlace
+            && stored.admitsMembers(
+                request.getGroup(), request.getPrincipal(), group.addedHeapBytes(request))
         ? GroupCode.NONE
         : GroupCode.GROUP_MAX_SIZE_REACHED;
-  }
-
-  /**
-   * Only growth needs room, so the groups of a full coordinator can still rebalance. The state
-   * machine checks again, but its refusal fails the rebalance of all members.
-   */
-  private boolean hasRoom(KafkaGroupRequest request, KafkaGroup group) {
-    long addedBytes = group.addedBytes(request);
-    // From the feature "owners" on, the memory for groups replaces the limit of bytes.
-    return (addedBytes <= 0
-            || request.hasPrincipal()
-            || stored.bytesWithoutMembers() + bytes + addedBytes
-                <= FrozenLimits.KAFKA_JOIN_BYTES_MAX)
-        && (!group.isEmpty() || groups.size() <= FrozenLimits.GROUPS_OF_COORDINATOR_MAX);
   }
 
   private @Nullable KafkaGroupChange decide(
@@ -243,7 +218,6 @@ public final class KafkaCoordinator {
   public void unload(String name) {
     Loaded loaded = groups.remove(name);
     if (loaded != null) {
-      bytes -= loaded.bytes;
       count(name, loaded, "", 0);
       close(loaded, GroupCode.REBALANCE_IN_PROGRESS);
     }
@@ -372,7 +346,6 @@ public final class KafkaCoordinator {
       if (loaded.closedBy != GroupCode.NONE
           || (loaded.group.isEmpty() && loaded.dueMs == Long.MAX_VALUE)) {
         groups.remove(name);
-        bytes -= loaded.bytes;
         count(name, loaded, "", 0);
         if (stored.generationOf(name).getMembersCount() > 0) {
           load(name);

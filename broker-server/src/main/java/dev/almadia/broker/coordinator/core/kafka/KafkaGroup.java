@@ -472,11 +472,6 @@ public final class KafkaGroup {
     return generation;
   }
 
-  /** Its approximate size in memory. */
-  public long bytes() {
-    return members.bytes() + (long) offeredIds.size() * OFFERED_ID_BYTES;
-  }
-
   long heapBytes() {
     return members.all().stream().map(KafkaMember::record).mapToLong(HeapBytes::ofMember).sum()
         + offeredIds.keySet().stream().mapToLong(id -> OFFERED_ID_BYTES + id.length()).sum();
@@ -495,18 +490,6 @@ public final class KafkaGroup {
         .mapToLong(member ->
             HeapBytes.ofAssignment(assignmentOf(member, request.getSync()))
                 - HeapBytes.ofAssignment(member.record().getAssignment()))
-        .sum();
-  }
-
-  /** The bytes that a join or sync adds to the group if it succeeds; negative if it frees some. */
-  long addedBytes(KafkaGroupRequest request) {
-    if (request.hasJoin()) {
-      return addedBytes(request.getSender(), request.getJoin().getMember());
-    }
-    return members.all().stream()
-        .mapToLong(member ->
-            assignmentOf(member, request.getSync()).getSerializedSize()
-                - (long) member.record().getAssignment().getSerializedSize())
         .sum();
   }
 

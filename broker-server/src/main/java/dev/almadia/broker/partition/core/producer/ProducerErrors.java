@@ -3,7 +3,6 @@ package dev.almadia.broker.partition.core.producer;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.v1.ErrorReason;
-import java.util.Map;
 
 /** Errors for refused writes and openings of producers. */
 public final class ProducerErrors {
@@ -80,17 +79,6 @@ public final class ProducerErrors {
     return error.reason() == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER_EPOCH
         && ProducerTable.isTransient(error.metadata().getOrDefault("producer_id", ""))
         && "0".equals(error.metadata().get("current_epoch"));
-  }
-
-  /** An eviction, told as a gap at the producer's start. */
-  public static BrokerError asGap(BrokerError eviction) {
-    BrokerError gap =
-        BrokerError.of(
-            ErrorReason.ERROR_REASON_SEQUENCE_GAP, eviction.message(), "last_sequence", 0);
-    for (Map.Entry<String, String> one : eviction.metadata().entrySet()) {
-      gap = gap.with(one.getKey(), one.getValue());
-    }
-    return gap;
   }
 
   /** A partition of a grown topic cannot tell what a transient producer wrote there. */

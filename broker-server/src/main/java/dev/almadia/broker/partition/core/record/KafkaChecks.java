@@ -5,13 +5,9 @@ import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.KafkaCodecs;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
-import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchCheck;
 import dev.almadia.codec.kafka.KafkaBatchFilter;
@@ -49,8 +45,7 @@ public final class KafkaChecks {
   }
 
   /** Checks the batch, and may correct its header in place. */
-  public static Decision<Accepted> check(
-      KafkaBatch batch, TopicImage topic, MetadataImage image, long nowMs) {
+  public static Decision<Accepted> check(KafkaBatch batch, TopicImage topic, long nowMs) {
     var times =
         new KafkaBatchCheck.Times(
             "LogAppendTime".equals(topic.labels().get("kafka.message.timestamp.type")),
@@ -60,9 +55,7 @@ public final class KafkaChecks {
     KafkaBatchCheck.Result result =
         new KafkaBatchCheck(
                 topic.config().getMaxBatchBytes(),
-                Features.isUsed(Feature.LARGE_BATCHES, image)
-                    ? KafkaBatchCheck.RECORD_BYTES_MAX
-                    : TopicConfigs.RECORD_BYTES_DEFAULT,
+                KafkaBatchCheck.RECORD_BYTES_MAX,
                 limit(topic, "kafka.max.decompressed.message.bytes"),
                 TopicCompaction.cleanupPolicy(topic.config(), topic.labels()).contains("compact"),
                 times)

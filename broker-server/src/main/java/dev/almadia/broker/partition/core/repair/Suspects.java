@@ -12,21 +12,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the repairs need to know after a restart.
  *
- * @param mayAskOthers whether the cluster copies entries. Damaged metadata could not tell
  * @param ranges the damaged entries; their causes are not stored
  */
-public record Suspects(boolean mayAskOthers, List<Damage> ranges) {
-  public static final Suspects NONE = new Suspects(false, List.of());
+public record Suspects(List<Damage> ranges) {
+  public static final Suspects NONE = new Suspects(List.of());
 
   /** It keeps the note small. The scrub finds the others again. */
   public static final int RANGES_MAX = 10_000;
 
   private static final int RANGE_BYTES = 3 * Long.BYTES;
 
-  /** One byte for the flag, three numbers for each range, and a checksum. */
+  /** Earlier versions wrote 0 while their cluster copied no entries. It has no effect here. */
+  private static final byte FIRST_BYTE = 1;
+
+  /** The first byte, three numbers for each range, and a checksum. */
   public byte[] encode() {
+    return encode(FIRST_BYTE);
+  }
+
+  private byte[] encode(byte first) {
     ByteBuffer note = ByteBuffer.allocate(1 + ranges.size() * RANGE_BYTES + Integer.BYTES);
-    note.put((byte) (mayAskOthers ? 1 : 0));
+    note.put(first);
     ranges.forEach(
         one -> note.putLong(one.groupId()).putLong(one.fromIndex()).putLong(one.toIndex()));
     CRC32C crc = new CRC32C();
@@ -37,14 +43,14 @@ public record Suspects(boolean mayAskOthers, List<Damage> ranges) {
   /** Null if the note is damaged. */
   public static @Nullable Suspects decode(byte[] note) {
     ByteBuffer in = ByteBuffer.wrap(note);
-    boolean mayAskOthers = in.hasRemaining() && in.get() == 1;
+    byte first = in.hasRemaining() ? in.get() : FIRST_BYTE;
     List<Damage> ranges = new ArrayList<>();
     while (in.remaining() >= RANGE_BYTES) {
       ranges.add(
           new Damage(
               in.getLong(), in.getLong(), in.getLong(), "a read failed before the last restart"));
     }
-    Suspects read = new Suspects(mayAskOthers, ranges);
-    return Arrays.equals(read.encode(), note) ? read : null;
+    Suspects read = new Suspects(ranges);
+    return Arrays.equals(read.encode(first), note) ? read : null;
   }
 }

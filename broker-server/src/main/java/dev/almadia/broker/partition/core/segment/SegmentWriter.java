@@ -78,7 +78,7 @@ public final class SegmentWriter {
     marks.add(blockStart);
   }
 
-  /** Gives the index a checksum of its own. Needs the feature "index-checksums". */
+  /** Gives the index a checksum of its own. Segments from before version 0.4.0 have none. */
   public void addIndexChecksum() {
     hasIndexChecksum = true;
   }
