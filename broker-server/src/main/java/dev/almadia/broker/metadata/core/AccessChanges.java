@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.v1.ErrorReason;
 
@@ -31,7 +30,7 @@ final class AccessChanges {
   /** Refuses the certificate of a removed broker, unless other brokers may use it too. */
   static void refuseCertificateOf(ImageEdit edit, BrokerImage removed) {
     if (!removed.certificateFingerprint().isEmpty()
-        && Features.isUsed(Feature.SECURITY, edit.before())) {
+        && edit.before().featureLevel() >= FrozenLevels.REFUSED_CERTIFICATES) {
       edit.changeAccess(
           ChangeAccess.newBuilder()
               .addRefuseFingerprints(removed.certificateFingerprint())

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.ChangeAccess;
@@ -97,9 +96,9 @@ final class BrokerChanges {
     if (known == null && edit.metadataGroup().members().hasNoLifeLeft(List.of(id))) {
       return Decision.refuse(noLifeLeft(id));
     }
-    // Earlier versions ignore the listeners, and all brokers must have the same image.
+    // A replay must give the image that the brokers of that level had, and they ignored listeners.
     BrokerRegistration stored =
-        Features.isUsed(Feature.KAFKA_LISTENERS, edit.before())
+        edit.before().featureLevel() >= FrozenLevels.KAFKA_LISTENERS
             ? command
             : command.toBuilder().clearKafkaListeners().build();
     edit.brokers()

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -37,7 +36,7 @@ final class DiskChanges {
     if (returning != null) {
       takeBack(edit, returning);
     }
-    if (Features.isUsed(Feature.RETURNING_DISKS, image)
+    if (image.featureLevel() >= FrozenLevels.RETURNING_DISKS
         && !image.wasGivenUp(id, known.incarnation())) {
       remember(edit, new FormerDisk(id, known.incarnation(), replicasOn(image, id)));
     } else {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.internal.v1.RaiseFeatureLevel;
 import dev.almadia.v1.SettingSources;
 
@@ -31,11 +30,11 @@ public final class GoalChanges {
     return goal > topic.replicationFactor() ? goal : 0;
   }
 
-  /** Gives the older topics their goals, if this command enables the feature. */
+  /** Gives the older topics their goals, if this command reaches the level of goals. */
   static void begin(ImageEdit edit, RaiseFeatureLevel command) {
     MetadataImage image = edit.before();
-    if (Features.isUsed(Feature.REPLICATION_GOALS, image)
-        || command.getLevel() < Feature.REPLICATION_GOALS.level()
+    if (image.featureLevel() >= FrozenLevels.REPLICATION_GOALS
+        || command.getLevel() < FrozenLevels.REPLICATION_GOALS
         || command.getDefaultReplicationFactor() == 0) {
       return;
     }

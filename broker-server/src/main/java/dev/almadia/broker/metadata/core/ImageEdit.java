@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.access.AccessImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.RecordCatalog;
 import dev.almadia.internal.v1.StoredMirror;
@@ -149,8 +149,7 @@ final class ImageEdit {
    * @param version first version that has this level
    */
   void setFeatureLevel(int level, String version) {
-    int uniqueIdsLevel = Feature.UNIQUE_TOPIC_IDS.level();
-    if (featureLevel < uniqueIdsLevel && level >= uniqueIdsLevel) {
+    if (featureLevel < FrozenLevels.UNIQUE_TOPIC_IDS && level >= FrozenLevels.UNIQUE_TOPIC_IDS) {
       uniqueIdsRevision = index;
     }
     featureLevel = level;

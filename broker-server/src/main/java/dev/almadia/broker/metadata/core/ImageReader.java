@@ -2,10 +2,10 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.access.AccessImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.MetadataState;
@@ -50,7 +50,7 @@ final class ImageReader {
     if (state.getFeatureLevel() > FeatureLevels.NEWEST) {
       throw new NewerVersionException("metadata of version " + state.getFeatureVersion());
     }
-    return state.getFeatureLevel() < Feature.METADATA_CHECKPOINTS.level() ? null : image(state);
+    return state.getFeatureLevel() < FrozenLevels.CHECKPOINTS ? null : image(state);
   }
 
   private static MetadataImage image(MetadataState state) {

@@ -2,12 +2,11 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.NewerFields;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;
@@ -66,10 +65,10 @@ public final class MetadataStateMachine implements StateMachine {
     return new MetadataResult(refusals.getOrDefault(index, Decision.ok()), image, revision);
   }
 
-  /** Earlier versions can only replay the whole log. */
+  /** Below the level of checkpoints, only the whole log gives the state. */
   @Override
   public boolean keepsLog() {
-    return !Features.isUsed(Feature.METADATA_CHECKPOINTS, image);
+    return image.featureLevel() < FrozenLevels.CHECKPOINTS;
   }
 
   @Override

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.raft.core.config.GroupConfig;
 import java.util.Collections;
 import java.util.Map;
@@ -52,7 +51,7 @@ public record Skips(
   /** The image after a configuration. Only a forced one bars more replicas than the one before. */
   static MetadataImage afterConfig(MetadataImage image, long index, GroupConfig config) {
     Skips skips = image.skips();
-    if (!Features.isUsed(Feature.SKIPPED_IDS, image) || config.barred().size() <= skips.barred()) {
+    if (image.featureLevel() < FrozenLevels.SKIPPED_IDS || config.barred().size() <= skips.barred()) {
       return MetadataImages.atRevision(image, index + skips.revisions());
     }
     // A survivor's image may be ahead of its log.

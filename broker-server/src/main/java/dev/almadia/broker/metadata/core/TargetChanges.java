@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.SetTargets;
@@ -77,7 +76,7 @@ final class TargetChanges {
       PartitionOfTopic placed = edit.partitionOf(lost.getGroupId());
       int broker = ReplicaId.broker(lost.getReplicaId());
       if (lost.getGroupId() == MetadataImage.METADATA_GROUP
-          && Features.isUsed(Feature.METADATA_REBUILDS, edit.before())) {
+          && edit.before().featureLevel() >= FrozenLevels.METADATA_REBUILDS) {
         loseMetadata(edit, lost.getReplicaId());
       }
       if (placed != null

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
@@ -8,8 +9,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.frozen.FrozenTopics;
 import dev.almadia.internal.v1.AddPartitions;
@@ -155,7 +154,7 @@ final class TopicChanges {
       return Decision.refuse(
           TopicErrors.partitionLimit(count, current, FrozenLimits.PARTITIONS_OF_CLUSTER_MAX));
     }
-    boolean allowsDrained = Features.isUsed(Feature.REPLICATION_GOALS, image);
+    boolean allowsDrained = image.featureLevel() >= FrozenLevels.REPLICATION_GOALS;
     for (Assignment assignment : assignments) {
       Decision<Ok> checked = check(image, assignment, replicationFactor, allowsDrained);
       if (checked.isRefused()) {

@@ -15,7 +15,6 @@ public final class FrozenTopics {
 
   private static final String INTERNAL = ".groups";
   private static final int NAME_CHARS_MAX = 200;
-  private static final int LONG_NAMES_LEVEL = 3;
   private static final int LONG_NAME_CHARS_MAX = 249;
   private static final long BATCH_BYTES = 1 << 20;
   private static final long RETENTION_TIME_MS = 7L * 24 * 3600 * 1000;
@@ -36,7 +35,7 @@ public final class FrozenTopics {
   /** Whether any other topic can have this name at this feature level. */
   public static boolean isName(String name, int featureLevel) {
     return !name.isEmpty()
-        && name.length() <= (featureLevel < LONG_NAMES_LEVEL ? NAME_CHARS_MAX : LONG_NAME_CHARS_MAX)
+        && name.length() <= (featureLevel < FrozenLevels.LONG_TOPIC_NAMES ? NAME_CHARS_MAX : LONG_NAME_CHARS_MAX)
         && name.charAt(0) != '.'
         && name.chars().allMatch(FrozenTopics::isOfName);
   }
