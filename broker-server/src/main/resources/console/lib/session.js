@@ -17,9 +17,6 @@ export const clusterHealth = shared(/** @type {Query<Api.GetClusterHealthRespons
 
 export const knownBrokers = () => clusterInfo.get()?.brokers ?? [];
 
-/** True until the broker has listed its features. */
-export const hasRegistry = () => serverInfo.get().features?.includes('schemas') ?? true;
-
 /** The traffic of all brokers, and the latency of the slowest. */
 export function clusterTraffic() {
   const brokers = knownBrokers();

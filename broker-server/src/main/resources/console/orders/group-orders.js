@@ -3,7 +3,6 @@
 
 import { call } from '../lib/api.js';
 import { formatCount, formatDuration, fromTimeInput, partitionName, plural, sumOf, toTimeInput, upToRecords } from '../lib/format.js';
-import { serverInfo } from '../lib/session.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parseQuantity, parseWhole, parseWholes, TIME_UNITS } from '../lib/units.js';
 import { planTable } from './order.js';
@@ -62,9 +61,7 @@ export function resetOffsets(group, topics) {
       };
       const { changes = [] } = await call('GroupService/ResetOffsets', { ...request, validateOnly: true });
       // With an id, a second attempt after a lost response does not shift twice.
-      const requestId = serverInfo.get().features?.includes('reset-request-ids')
-        ? crypto.getRandomValues(new Uint32Array(4)).join('-')
-        : '';
+      const requestId = crypto.getRandomValues(new Uint32Array(4)).join('-');
       const replayed = upToRecords(sumOf(changes, (change) => change.replayedRecords));
       return {
         effect: `The group reads ${replayed} again and skips ${upToRecords(sumOf(changes, (change) => change.skippedRecords))}.`,

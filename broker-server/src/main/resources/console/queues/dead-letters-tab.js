@@ -5,7 +5,6 @@ import { code, div, header, input, label, small } from '../lib/dom.js';
 import { formatCount, formatTime, plural, sumOf } from '../lib/format.js';
 import { useCall, useQuery } from '../lib/query.js';
 import { param } from '../lib/router.js';
-import { hasRegistry } from '../lib/session.js';
 import { almadiaLine } from '../lib/shell.js';
 import { orderButton } from '../orders/order.js';
 import { redriveLetters } from '../orders/queue-orders.js';
@@ -35,7 +34,7 @@ async function decodeLetters(topic, letters, signal) {
   /** @type {Record<string, Api.DecodedRecord | undefined>} */
   const decoded = {};
   let isSchemaless = false;
-  for (const letter of hasRegistry() ? letters : []) {
+  for (const letter of letters) {
     if (![letter.key, letter.value].some(isSchemaless ? hasPrefix : isBinary)) continue;
     const { json } = await fetchRecord({ topic }, letter.id ?? {}, signal);
     isSchemaless ||= !(json.key ?? json.value);

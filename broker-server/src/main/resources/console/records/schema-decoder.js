@@ -7,7 +7,6 @@ import { schemaId } from '../lib/decode.js';
 import { num } from '../lib/format.js';
 import { may } from '../lib/login.js';
 import { param } from '../lib/router.js';
-import { hasRegistry } from '../lib/session.js';
 import { checkOf, PARTS } from '../orders/topic-config.js';
 import { offsetIn, previewOf } from './rows.js';
 
@@ -122,7 +121,7 @@ export class SchemaDecoder {
   async decode(records, signal) {
     /** @type {Api.DecodedRecord[]} */
     const results = records.map(() => ({}));
-    const wanted = hasRegistry() ? records.flatMap((record, at) => this.#ask(record, results[at])) : [];
+    const wanted = records.flatMap((record, at) => this.#ask(record, results[at]));
     for (const [topic, left] of Map.groupBy(wanted, (each) => each.topic)) {
       while (left.length > 0) {
         const answers = await decodeSome(

@@ -2,7 +2,6 @@
 // The schemas of a topic's keys and values, whether or not the topic validates them.
 
 import { ApiError, call } from '../lib/api.js';
-import { hasRegistry } from '../lib/session.js';
 import { subjectOf } from '../orders/topic-config.js';
 import { sampleOf } from './samples.js';
 
@@ -16,7 +15,6 @@ const SAMPLE_SCHEMAS_MAX = 20;
  * @param {AbortSignal} signal
  */
 export async function versionsOf(topic, part, signal) {
-  if (!hasRegistry()) return [];
   const subject = subjectOf(topic, part);
   const named = subject.endsWith('*') ? { subjectPrefix: subject.slice(0, -1) } : { subject };
   try {

@@ -8,7 +8,6 @@ import { formatCount, formatTime } from '../lib/format.js';
 import { isJson } from '../lib/json.js';
 import { POLL_MS, SLOW_POLL_MS, useCall, useQuery } from '../lib/query.js';
 import { hrefWith, param } from '../lib/router.js';
-import { hasRegistry } from '../lib/session.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parseWhole } from '../lib/units.js';
 import { orderButton } from '../orders/order.js';
@@ -287,15 +286,5 @@ function SubjectScreen({ subject }) {
 
 /** @param {string} [subject] */
 export function schemasScreen(subject) {
-  if (hasRegistry()) return subject ? h(SubjectScreen, { subject }) : h(SubjectList, {});
-  return [
-    pageHead({ title: 'Schemas' }),
-    panel(
-      emptyState(
-        'The registry needs feature level 3',
-        'Upgrade all brokers, then finish the upgrade:',
-        commandBox(almadiaLine('cluster upgrade finish')),
-      ),
-    ),
-  ];
+  return subject ? h(SubjectScreen, { subject }) : h(SubjectList, {});
 }

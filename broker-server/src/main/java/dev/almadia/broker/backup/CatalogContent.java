@@ -6,8 +6,6 @@ import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.Topics;
@@ -74,7 +72,7 @@ final class CatalogContent {
         catalog
             .addTopicsBuilder()
             .setTopic(Topics.toProto(topic))
-            .setCreatedBy(Features.isUsed(Feature.OWNERS, image) ? topic.createdBy() : "")
+            .setCreatedBy(topic.createdBy())
             .addAllGroupIds(topic.partitions().stream().map(PartitionImage::raftGroupId).toList());
       }
     }
@@ -154,7 +152,7 @@ final class CatalogContent {
       return CompletableFuture.completedFuture(Catalog.getDefaultInstance());
     }
     SavedGroups found =
-        new SavedGroups(Features.isUsed(Feature.COMPRESSED_CATALOGS, broker.image()));
+        new SavedGroups();
     CompletableFuture<?> reading =
         groups
             .readAll(0, null)

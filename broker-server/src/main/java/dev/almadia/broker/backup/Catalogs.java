@@ -8,8 +8,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
@@ -131,8 +129,8 @@ public final class Catalogs {
 
   private final class Terms implements MetadataDuty.Owner<Term> {
     @Override
-    public @Nullable Term open(long term) {
-      return Features.isUsed(Feature.OBJECT_STORE, broker.image()) ? new Term(term) : null;
+    public Term open(long term) {
+      return new Term(term);
     }
 
     @Override
@@ -256,7 +254,7 @@ public final class Catalogs {
       // that one learns of this history only by a catalog that it does not know.
       isDue |=
           isLost
-              || (before == null && Features.isUsed(Feature.LINEAGE, broker.image()))
+              || before == null
               || (foreignCount == 0 && found.foreignCount() > 0);
       foreignCount = found.foreignCount();
       if (before == null && (!newest.isLast() || newest.catalog().getTimeMs() == 0)) {
@@ -307,7 +305,7 @@ public final class Catalogs {
           .thenCompose(catalog -> {
             String key =
                 keys.catalog(
-                    number, position, catalog.hasLineage() ? epoch : Lineage.NONE, catalog);
+                    number, position, epoch, catalog);
             shelf.trust(key);
             return bucket
                 .run(Lane.UPKEEP, store -> Documents.write(store, key, catalog))
@@ -326,9 +324,6 @@ public final class Catalogs {
 
     /** Records a catalog in the metadata before it is written, so that it never looks foreign. */
     private CompletableFuture<Catalog> recorded(Catalog catalog, long position) {
-      if (!Features.isUsed(Feature.LINEAGE, broker.image())) {
-        return CompletableFuture.completedFuture(catalog);
-      }
       epoch = epoch == Lineage.NONE ? 1 + broker.random(Integer.MAX_VALUE) : epoch;
       return broker
           .proposeMetadata(

@@ -18,9 +18,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.TopicQuotas;
-import dev.almadia.broker.metadata.core.access.Acls;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicDefaultsCommands;
@@ -50,7 +47,6 @@ import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
-import dev.almadia.v1.PrincipalQuota;
 import dev.almadia.v1.RestoreClusterRequest;
 import dev.almadia.v1.RestoreClusterResponse;
 import dev.almadia.v1.RestoreSource;
@@ -82,8 +78,6 @@ public final class ClusterRestore {
 
   private static final long RESTORE_MS = TimeUnit.HOURS.toMillis(1);
 
-  /** Brokers that support this feature level know {@link TopicImage#awaitsOffsets}. */
-  private static final int WAITING_LEVEL = 5;
 
   private final ControlParts parts;
   private final ControlContext context;
@@ -105,7 +99,6 @@ public final class ClusterRestore {
   /** Call it on the thread of the call's handler. */
   public CompletableFuture<RestoreClusterResponse> start(RestoreClusterRequest request) {
     CallContext call = CallContext.current();
-    Features.check(Feature.OBJECT_STORE, context.image()).require();
     if (request.getClusterId().equals(context.image().clusterId())) {
       return Async.refused(
           Errors.invalid(
@@ -115,9 +108,6 @@ public final class ClusterRestore {
     }
     TopicConfigs.checkKnownSettings(request.getConfig()).require();
     TopicConfigs.check(request.getConfig()).require();
-    if (request.getHistory() > 1 || request.hasConfig()) {
-      restores.checkOptions();
-    }
     return new MetadataLeaderCall<>(parts, TopicServiceGrpc.getRestoreClusterMethod(), RESTORE_MS)
         .start(call, request, Forwarder.Effect.READ, () -> run(request, call.context()))
         .thenCompose(answer -> new MetadataChanges(parts).whenCaughtUp(answer, call));
@@ -203,9 +193,8 @@ public final class ClusterRestore {
         return List.of();
       }
       return List.of(
-          context.image().brokersBelow(WAITING_LEVEL).isEmpty()
-              ? "a Kafka consumer that has called assign() here before its topic was restored follows auto.offset.reset, and not its saved offset"
-              : "brokers up to version 0.5.0 do not make groups wait for their offsets, so a consumer that runs during the restore may skip records");
+"a Kafka consumer that has called assign() here before its topic was restored follows auto.offset.reset, and not its saved offset"
+);
     }
 
     private List<StoreHistory> histories() {
@@ -318,13 +307,6 @@ public final class ClusterRestore {
               .anyMatch(topic ->
                   Pins.clusterOf(topic.config().getRestoredFrom().getClusterId())
                       .equals(request.getClusterId()));
-      // Newer ACLs need their feature, because a broker of 0.3.0 would take a deny for an allow.
-      if (!rules.getPutAclsList().stream().allMatch(Acls::isOld)) {
-        Features.check(Feature.FULL_ACLS, image).require();
-      }
-      if (rules.getPutQuotasList().stream().anyMatch(PrincipalQuota::getInheritsDefault)) {
-        Features.check(Feature.QUOTA_DEFAULTS, image).require();
-      }
       return hasBegun || rules.equals(ChangeAccess.getDefaultInstance())
           ? CompletableFuture.completedFuture(Ok.OK)
           : propose(

@@ -6,8 +6,6 @@ import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.MetadataLeaderCall;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.segment.SegmentJobs;
 import dev.almadia.broker.routing.Async;
@@ -50,9 +48,6 @@ final class HistoryDiscard {
   /** Call it on the thread of the call's handler. */
   CompletableFuture<DiscardOtherHistoriesResponse> start(DiscardOtherHistoriesRequest request) {
     CallContext call = CallContext.current();
-    Features.check(Feature.OBJECT_STORE, context.image()).require();
-    // Brokers without this feature lack the calls of a discard.
-    Features.checkBeforeForwarding(Feature.LINEAGE, context.image()).require();
     if (!request.getClusterId().equals(context.image().clusterId())) {
       return Async.refused(
           Errors.invalid(

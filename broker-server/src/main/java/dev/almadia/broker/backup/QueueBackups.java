@@ -7,9 +7,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.QueueImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.queue.QueueServices;
 import dev.almadia.broker.routing.Async;
@@ -20,7 +17,6 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.internal.v1.StoredQueue;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +48,7 @@ final class QueueBackups {
       BrokerContext broker, QueueServices queues, Catalog before) {
     MetadataImage image = broker.image();
     List<LaneName> lanes =
-        groupsOf(image).stream()
+        image.queueGroups().values().stream()
             .flatMap(group -> QueueImage.of(image, group).stream())
             .flatMap(queue ->
                 IntStream.range(0, queue.topic().partitions().size()).mapToObj(queue::lane))
@@ -65,16 +61,13 @@ final class QueueBackups {
         .thenApply(ok -> of(image, before, read));
   }
 
-  private static Collection<StoredQueueGroup> groupsOf(MetadataImage image) {
-    return Features.isUsed(Feature.QUEUE_BACKUPS, image) ? image.queueGroups().values() : List.of();
-  }
 
   static List<StoredQueueGroup> of(MetadataImage image, Catalog before, Map<LaneName, Long> read) {
     Map<String, StoredQueueGroup> known =
         before.getQueueGroupsList().stream()
             .collect(Collectors.toMap(StoredQueueGroup::getGroup, Function.identity()));
     List<StoredQueueGroup> all = new ArrayList<>();
-    for (StoredQueueGroup group : groupsOf(image)) {
+    for (StoredQueueGroup group : image.queueGroups().values()) {
       StoredQueueGroup.Builder saved = group.toBuilder().clearRevision().clearQueues();
       for (QueueImage queue : QueueImage.of(image, group)) {
         StoredQueue.Builder one = queue.queue().toBuilder().clearStarts();
@@ -149,7 +142,6 @@ final class QueueBackups {
   /** The group with this cluster's topics, as a command creates it. */
   static StoredQueueGroup restored(
       MetadataImage image, Catalog catalog, StoredQueueGroup saved, Map<Long, Long> ends) {
-    LongNames.checkGroup(saved.getGroup(), image).require();
     // A dead-letter topic that was deleted stays unset: a later one of its name may have other
     // readers.
     TopicImage target = image.topic(saved.getConfig().getDeadLetterTopic());
@@ -162,9 +154,7 @@ final class QueueBackups {
         saved.toBuilder()
             .clearQueues()
             .setDeadLetterTopicId(hasTarget && target != null ? target.topicId() : 0);
-    if (!Features.isUsed(Feature.OWNERS, image)) {
-      group.clearOwner().clearDeadLetterWriter();
-    } else if (saved.getDeadLetterWriter().getListedAdmin()) {
+    if (saved.getDeadLetterWriter().getListedAdmin()) {
       // The writer is cleared: as a listed admin it had no rules, and this cluster's admins setting
       // may not name it.
       group.clearDeadLetterWriter();

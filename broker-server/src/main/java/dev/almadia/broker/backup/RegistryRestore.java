@@ -5,8 +5,6 @@ import dev.almadia.broker.cluster.TopicRestores;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.SchemaLog;
@@ -39,7 +37,6 @@ final class RegistryRestore {
     if (!catalog.hasRegistry()) {
       return CompletableFuture.completedFuture(Ok.OK);
     }
-    Features.check(Feature.SCHEMAS, broker.image()).require();
     ObjectKeys keys = new ObjectKeys(clusterId);
     return restores
         .read(store -> Optional.ofNullable(RegistryObjects.find(store, keys, catalog, losses::add)))

@@ -22,18 +22,14 @@ final class SavedGroups {
   /** Compressing so many takes a few milliseconds. */
   static final int PART_OFFSETS = 4_096;
 
-  private final boolean mayPack;
   private final Catalog.Builder catalog = Catalog.newBuilder();
   private int plainOffsets;
 
-  SavedGroups(boolean mayPack) {
-    this.mayPack = mayPack;
-  }
 
   void add(CatalogGroup group) {
     catalog.addGroups(group);
     plainOffsets += group.getOffsetsCount();
-    if (mayPack && plainOffsets >= PART_OFFSETS) {
+    if (plainOffsets >= PART_OFFSETS) {
       ByteString.Output packed = ByteString.newOutput();
       try (OutputStream out = new DeflaterOutputStream(packed)) {
         Catalog.newBuilder().addAllGroups(catalog.getGroupsList()).build().writeTo(out);

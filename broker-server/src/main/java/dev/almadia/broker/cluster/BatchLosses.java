@@ -7,8 +7,6 @@ import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.partition.core.loss.LossMessages;
 import dev.almadia.broker.partition.core.loss.LossPlan;
@@ -83,9 +81,7 @@ public final class BatchLosses {
               "must name a topic; entries of the metadata cannot be given up, see 'almadia cluster health'"));
     }
     // An older image could lack a member that has an intact copy.
-    return Async.ifAccepted(
-            Features.checkBeforeForwarding(Feature.LOST_BATCHES, context.image()),
-            ok -> context.metadataBarrier(deadline))
+    return context.metadataBarrier(deadline)
         .thenCompose(current -> new Run(request, context.image(), deadline).start(call));
   }
 
@@ -97,7 +93,6 @@ public final class BatchLosses {
     private final List<Integer> members;
 
     Run(GiveUpBatchesRequest request, MetadataImage image, Deadline deadline) {
-      Features.check(Feature.LOST_BATCHES, image).require();
       this.request = request;
       this.deadline = deadline;
       this.partition =

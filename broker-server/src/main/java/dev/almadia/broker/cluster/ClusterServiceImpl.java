@@ -8,9 +8,7 @@ import dev.almadia.broker.cluster.monitor.MonitorQueries;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.partition.core.record.RecordSetScanner;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
@@ -361,7 +359,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
     int defaultFactor = server.defaultReplicationFactor();
     int leader = router.leaderOf(MetadataImage.METADATA_GROUP).brokerId();
     if (Upgrades.describe(present).getBehindBrokerIdsList().contains(leader)) {
-      // An older leader does not know this call.
+      // The leader's version lacks the new level, so this broker gives the refusal.
       Upgrades.finish(present, defaultFactor, 0).require();
     }
     ClusterRedaction redaction = redaction();
@@ -399,11 +397,9 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
             .addAllFeatures(Features.namesOf(context.image()))
             .setLimits(
                 ServerLimits.newBuilder()
-                    .setMaxBatchBytes(server.maxBatchBytes(context.image()))
+                    .setMaxBatchBytes(server.maxBatchBytes())
                     .setMaxRecordBytes(
-                        Features.isUsed(Feature.LARGE_BATCHES, context.image())
-                            ? server.maxBatchBytes()
-                            : Math.min(server.maxBatchBytes(), RecordSetScanner.RECORD_BYTES_MAX))
+                        server.maxBatchBytes())
                     .setMaxMessageBytes(GrpcServers.RECORDS_MESSAGE_BYTES_MAX)
                     .setMaxPartitions(server.maxPartitions())
                     .setMaxCallsPerConnection(server.maxCallsPerConnection()))

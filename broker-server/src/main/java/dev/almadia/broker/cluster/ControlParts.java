@@ -5,8 +5,6 @@ import dev.almadia.broker.cluster.membership.SecurityState;
 import dev.almadia.broker.cluster.monitor.LoadSampler;
 import dev.almadia.broker.config.KafkaConfig;
 import dev.almadia.broker.config.Setting;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.routing.ImageWaits;
 import dev.almadia.broker.routing.core.Router;
@@ -70,10 +68,6 @@ public record ControlParts(
       long rebuildAfterMs,
       Set<Integer> initialBrokers,
       List<BrokerSetting> settings) {
-    /** The largest batch that a topic may allow at the cluster's feature level. */
-    public long maxBatchBytes(MetadataImage image) {
-      return Math.min(maxBatchBytes, TopicConfigs.batchBytesMax(image));
-    }
 
     /**
      * The values that must be equal on all brokers. Node ids and the names of listeners matter only

@@ -6,15 +6,11 @@ import dev.almadia.broker.cluster.membership.CopyProofs;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
-import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.internal.v1.BrokerServiceGrpc;
 import dev.almadia.internal.v1.LoseReplicas;
 import dev.almadia.internal.v1.LostReplica;
@@ -23,27 +19,21 @@ import dev.almadia.internal.v1.ReportDamageRequest;
 import dev.almadia.internal.v1.ReportDamageResponse;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides on the metadata leader which damaged replicas are given up. Each needs its {@link
- * CopyProofs proof}, and the other replicas must still be there. Any thread.
+ * Decides on the metadata leader which damaged replicas are given up. Their broker reports them
+ * only with a {@link CopyProofs proof}, and the other replicas must still be there. Any thread.
  */
 final class DamagedReplicas {
   private final BrokerContext context;
-  private final Forwarder forwarder;
   private final ReplicaReports reports;
   private final MetadataChanges changes;
 
-  /** The proofs for brokers of earlier versions, by broker. */
-  private final Map<Integer, CopyProofs> proofs = new ConcurrentHashMap<>();
 
   DamagedReplicas(ControlParts parts) {
     this.context = parts.context();
-    this.forwarder = parts.forwarder();
     this.reports = new ReplicaReports(parts);
     this.changes = new MetadataChanges(parts);
   }
@@ -53,21 +43,9 @@ final class DamagedReplicas {
     Set<Integer> brokers = context.image().brokers().keySet();
     List<Long> raftGroups =
         request.getReplicasList().stream().map(LostReplica::getGroupId).distinct().toList();
-    CompletableFuture<List<Long>> proof =
-        request.getProven() || raftGroups.isEmpty()
-            ? CompletableFuture.completedFuture(raftGroups)
-            : proofs
-                .computeIfAbsent(
-                    ReplicaId.broker(request.getReplicas(0).getReplicaId()),
-                    broker -> new CopyProofs(context, forwarder, broker))
-                .advance(raftGroups, brokers)
-                .thenApply(CopyProofs.Progress::proven);
     // The timer leaves the caller's gRPC context: these questions are the leader's own.
-    // A Raft group without a proof gets no reports, so its replica is kept.
     return Async.inCall(
-        proof.thenComposeAsync(
-            proven -> reports.ask(proven.isEmpty() ? Set.of() : brokers, proven),
-            Async.timer(context)),
+        Async.startOn(Async.timer(context), () -> reports.ask(raftGroups.isEmpty() ? Set.of() : brokers, raftGroups)),
         found ->
             changes.start(
                 new MetadataChange<>(
@@ -99,10 +77,6 @@ final class DamagedReplicas {
       OtherCopies others = new OtherCopies(replica.getGroupId(), broker, found.byBroker());
       boolean isSpare = !others.witnesses().isEmpty();
       if (replica.getGroupId() == MetadataImage.METADATA_GROUP) {
-        Decision<Ok> enabled = Features.check(Feature.METADATA_REBUILDS, image);
-        if (enabled.isRefused()) {
-          return Decision.refuse(enabled.error());
-        }
         BrokerImage known = image.brokers().get(broker);
         if (known != null && known.incarnation().equals(request.getIncarnation()) && isSpare) {
           int current = ReplicaId.of(broker, image.metadataGroup().lifeOf(broker));

@@ -3,8 +3,6 @@ package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.cluster.core.Fitness;
 import dev.almadia.broker.cluster.membership.Successors;
-import dev.almadia.broker.metadata.core.BrokerImage;
-import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -36,27 +34,6 @@ final class HandOvers {
       request.getGroupsList().forEach(this::begin);
       return;
     }
-    BrokerImage known = context.image().brokers().get(leader);
-    if (known == null || known.featureLevel() >= Feature.ENTRY_REPAIRS.level()) {
-      send(leader, request);
-      return;
-    }
-
-    // A leader up to 0.4.0 does not ask its successor, and a damaged one would hand back.
-    for (GroupHandOver one : request.getGroupsList()) {
-      Async.detach(
-          choose(one.getGroupId(), leader, List.of(one.getToBrokerId()))
-              .thenAcceptAsync(
-                  chosen -> {
-                    if (chosen != 0) {
-                      send(leader, HandOverGroupsRequest.newBuilder().addGroups(one).build());
-                    }
-                  },
-                  Async.timer(context)));
-    }
-  }
-
-  private void send(int leader, HandOverGroupsRequest request) {
     Async.detach(
         forwarder.unary(
             Forwarder.Destination.of(leader),

@@ -19,11 +19,7 @@ import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.FormerDisk;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.routing.core.Router;
 import dev.almadia.internal.v1.Obstacle;
 import dev.almadia.internal.v1.ReplicaReport;
@@ -242,18 +238,13 @@ final class HealthCheck {
 
   private void checkPartitions() {
     List<PartitionOfTopic> leaderless = new ArrayList<>();
-    List<PartitionOfTopic> waiting = new ArrayList<>();
     List<PartitionOfTopic> late = new ArrayList<>();
     List<PartitionOfTopic> unsaved = new ArrayList<>();
     for (PartitionOfTopic partition : image.partitionsByRaftGroup().values()) {
       ReplicaReport leader = Partitions.leaderOf(partition, reports);
       if (leader == null) {
         leaderless.add(partition);
-      } else if (leader.getUnsentStateBytes() > 0) {
-        waiting.add(partition);
-      }
-
-      if (leader != null) {
+      } else {
         checkSegments(partition, leader.getSegments(), late);
         backup.addLeader(partition, leader.getSegments());
         if (BackupFindings.isLate(leader.getSegments())) {
@@ -278,17 +269,9 @@ final class HealthCheck {
         "NO_LEADER",
         Severity.SEVERITY_CRITICAL,
         "has no leader; it takes no writes and serves no reads",
-        (image.brokers().size() == 1
-                ? "wait; if this lasts, follow the finding about its replica"
+        image.brokers().size() == 1 ? "wait; if this lasts, follow the finding about its replica"
                 : "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
-                    + " unsafe-recover --help")
-            + restoreHint(image, leaderless));
-    addAll(
-        waiting,
-        "STATE_TOO_LARGE",
-        Severity.SEVERITY_WARNING,
-        "has a replica that cannot catch up, because the leader's state exceeds 16 MiB",
-        "finish the upgrade, which lets the state travel in pieces: almadia cluster upgrade status");
+                    + " unsafe-recover --help");
     addAll(
         late,
         "COMPACTION_LATE",
@@ -422,15 +405,6 @@ final class HealthCheck {
     }
   }
 
-  private static String restoreHint(MetadataImage image, List<PartitionOfTopic> leaderless) {
-    // From that level on, the recovery itself restores such partitions.
-    return !Features.isUsed(Feature.DISK_RECOVERY, image)
-            && leaderless.stream().anyMatch(one -> TopicTiering.wasEverOn(one.topic().config()))
-        ? "; if a topic with tiering has lost all replicas, "
-            + RestoreAdvice.command(image, "TOPIC", "N")
-            + " brings back the uploaded records"
-        : "";
-  }
 
   private static String nameOf(PartitionOfTopic partition) {
     return "topics/"

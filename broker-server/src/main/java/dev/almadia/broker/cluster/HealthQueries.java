@@ -12,8 +12,6 @@ import dev.almadia.broker.cluster.core.health.WarningRules;
 import dev.almadia.broker.cluster.core.health.ZoneRules;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.BuiltInRetention;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Router;
@@ -119,7 +117,7 @@ final class HealthQueries {
     var readings = statuses.read(List.of());
     var health =
         reports
-            .askInSync(asked, List.of())
+            .ask(asked, List.of())
             .thenCombineAsync(
                 readings,
                 (found, read) -> new HealthCheck(context, router, disk, image, found).run(read),
@@ -128,7 +126,7 @@ final class HealthQueries {
       return health;
     }
     var running = running(image);
-    var unfinished = unfinished(image);
+    var unfinished = unfinished();
     return CompletableFuture.allOf(health, running, unfinished)
         .thenApplyAsync(
             done ->
@@ -205,10 +203,7 @@ final class HealthQueries {
         });
   }
 
-  private CompletableFuture<Optional<HealthFacts.Unfinished>> unfinished(MetadataImage image) {
-    if (!Features.isUsed(Feature.TRANSACTIONS, image)) {
-      return CompletableFuture.completedFuture(Optional.empty());
-    }
+  private CompletableFuture<Optional<HealthFacts.Unfinished>> unfinished() {
     long nowMs = context.wallMillis();
     Context.CancellableContext limited =
         Context.ROOT.withDeadline(context.deadlineAfter(LISTING_MS), context.timers());

@@ -4,8 +4,6 @@ package dev.almadia.broker.cluster;
 import dev.almadia.broker.cluster.core.PartitionRestoreRules;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.TopicTiering.Source;
 import dev.almadia.broker.partition.core.segment.SegmentList;
@@ -74,8 +72,6 @@ final class PartitionRestore {
 
   CompletableFuture<RestorePartitionResponse> start(
       CallContext call, RestorePartitionRequest request) {
-    // An older leader does not know this call.
-    Features.check(Feature.PARTITION_RESTORES, context.image()).require();
     return new MetadataLeaderCall<>(
             parts, ClusterServiceGrpc.getRestorePartitionMethod(), RESTORE_MS)
         .start(

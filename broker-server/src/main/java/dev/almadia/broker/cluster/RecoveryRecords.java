@@ -33,19 +33,12 @@ final class RecoveryRecords {
   }
 
   /**
-   * Begins; gives the operation's id when this broker's metadata show it. Below feature level 3, a
-   * recovery that gives up no disk is only noted, and its id is 0.
+   * Begins the recovery, and gives the operation's id when this broker's metadata show it.
    *
    * @param disks those that the plan saw
    */
   CompletableFuture<Long> begin(StartRecovery start, List<String> disks) {
-    RecordRecoveryRequest.Builder request = RecordRecoveryRequest.newBuilder().addAllDisks(disks);
-    if (start.getLostBrokerIdsCount() + start.getRunningBrokerIdsCount() > 0) {
-      request.setStart(start);
-    } else {
-      request.setNote(noteOf(start.getMessage()));
-    }
-    return record(request.build()).thenApply(RecordRecoveryResponse::getOperationId);
+    return record(RecordRecoveryRequest.newBuilder().addAllDisks(disks).setStart(start).build()).thenApply(RecordRecoveryResponse::getOperationId);
   }
 
   /** Completes when this broker's metadata show the new partitions. */

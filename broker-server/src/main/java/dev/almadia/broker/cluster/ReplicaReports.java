@@ -3,7 +3,6 @@ package dev.almadia.broker.cluster;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.cluster.core.InSyncReplicas;
-import dev.almadia.broker.cluster.core.health.Obstacles;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.log.LastEntries;
@@ -50,8 +49,6 @@ final class ReplicaReports {
   /** A broker that does not answer in this time counts as not reachable. */
   private static final long CALL_MS = 2000;
 
-  /** The time that a follower gets to reach the commit index of a leader up to 0.5.0. */
-  private static final long FOLLOW_MS = 500;
 
   /** A report names so many damaged ranges, those of the log first. */
   private static final long RANGES_MAX = 100;
@@ -121,32 +118,7 @@ final class ReplicaReports {
       return isCovered ? Set.of() : causes;
     }
 
-    /** By broker, the Raft groups in which it lacks the commit index of a leader up to 0.5.0. */
-    private Map<Integer, List<Long>> behindOldLeaders() {
-      Map<Long, Long> goals = new HashMap<>();
-      byBroker.values().stream()
-          .flatMap(reports -> reports.values().stream())
-          .filter(InSyncReplicas::lacksVerdict)
-          .forEach(leader -> goals.merge(leader.getGroupId(), leader.getCommitIndex(), Math::max));
-      Map<Integer, List<Long>> behind = new TreeMap<>();
-      byBroker.forEach((broker, reports) ->
-          reports.values().stream()
-              .filter(report -> report.getRole() == ReplicaRole.REPLICA_ROLE_FOLLOWER)
-              .filter(one -> one.getLastIndex() < goals.getOrDefault(one.getGroupId(), 0L))
-              .forEach(report ->
-                  behind.computeIfAbsent(broker, _ -> new ArrayList<>()).add(report.getGroupId())));
-      return behind;
-    }
 
-    private Reports updatedBy(List<Reports> later) {
-      Map<Integer, Map<Long, ReplicaReport>> merged = new TreeMap<>();
-      byBroker.forEach((broker, reports) -> merged.put(broker, new HashMap<>(reports)));
-      for (Reports one : later) {
-        one.byBroker.forEach((broker, reports) ->
-            merged.computeIfAbsent(broker, _ -> new HashMap<>()).putAll(reports));
-      }
-      return new Reports(merged, refusals);
-    }
   }
 
   /** Asks these brokers about these Raft groups, all Raft groups if there are none named. */
@@ -154,29 +126,7 @@ final class ReplicaReports {
     return ask(brokers, GetReplicasRequest.newBuilder().addAllGroupIds(raftGroups).build());
   }
 
-  /** Like {@link #ask(Collection, Collection)}, for callers that show who is in sync. */
-  CompletableFuture<Reports> askInSync(Collection<Integer> brokers, Collection<Long> raftGroups) {
-    return ask(brokers, raftGroups).thenCompose(this::withLaterFollowers);
-  }
 
-  /**
-   * A leader up to 0.5.0 does not tell who is in sync. Followers that lack its commit index are
-   * asked again after a pause, because under load they always lack it at first.
-   */
-  CompletableFuture<Reports> withLaterFollowers(Reports first) {
-    Map<Integer, List<Long>> behind = first.behindOldLeaders();
-    if (behind.isEmpty()) {
-      return CompletableFuture.completedFuture(first);
-    }
-    return Async.inCall(
-            Async.pause(context, FOLLOW_MS),
-            paused ->
-                Async.all(
-                    behind.entrySet().stream()
-                        .map(one -> askBriefly(one.getKey(), one.getValue()))
-                        .toList()))
-        .thenApply(first::updatedBy);
-  }
 
   /** Asks about these Raft groups, with current log sizes and without followers. */
   CompletableFuture<Reports> askSizes(Collection<Integer> brokers, Collection<Long> raftGroups) {
@@ -208,12 +158,7 @@ final class ReplicaReports {
                       if (thrown == null) {
                         context.heardEnds().heard(answer);
                         answers.put(broker, byRaftGroup(answer.getReplicasList()));
-                        if (!answer.getRefusal().isEmpty()) {
-                          refusals.put(
-                              broker,
-                              answer.hasObstacle()
-                                  ? answer.getObstacle()
-                                  : Obstacles.ofText(answer.getRefusal()));
+                        if (answer.hasObstacle()) { refusals.put(broker, answer.getObstacle());
                         }
                       }
                       return null;

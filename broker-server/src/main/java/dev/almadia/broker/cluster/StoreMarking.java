@@ -5,8 +5,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.partition.core.segment.ObjectKeys;
 import dev.almadia.broker.partition.tier.Bucket;
@@ -49,7 +47,6 @@ final class StoreMarking {
    */
   CompletableFuture<Ok> checkStore() {
     MetadataImage image = context.image();
-    Features.check(Feature.OBJECT_STORE, image).require();
     if (image.topics().values().stream()
         .anyMatch(topic -> TopicTiering.wasEverOn(topic.config()))) {
       return CompletableFuture.completedFuture(Ok.OK);
@@ -59,7 +56,6 @@ final class StoreMarking {
 
   /** Serves MarkObjectStore. It also replaces two damaged copies, which no broker does. */
   CompletableFuture<MarkObjectStoreResponse> mark(MarkObjectStoreRequest request) {
-    Features.check(Feature.OBJECT_STORE, context.image()).require();
     return bucket
         .callUnchecked(Lane.UPKEEP, store -> StoreMarker.isIn(store, bucket.keys()))
         .exceptionallyCompose(TopicRestores::refusal)

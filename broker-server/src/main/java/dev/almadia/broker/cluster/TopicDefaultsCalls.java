@@ -2,8 +2,6 @@
 package dev.almadia.broker.cluster;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicDefaultsCommands;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
@@ -32,7 +30,6 @@ final class TopicDefaultsCalls {
   /** A default of tiering checks the object store now, for all the topics that will take it. */
   CompletableFuture<UpdateTopicDefaultsResponse> update(UpdateTopicDefaultsRequest request) {
     MetadataImage image = parts.context().image();
-    Features.checkBeforeForwarding(Feature.TOPIC_DEFAULTS, image).require();
     boolean needsStore =
         TopicTiering.isOn(request.getDefaults().getConfig())
             && !TopicTiering.isOn(image.topicDefaults().getConfig())

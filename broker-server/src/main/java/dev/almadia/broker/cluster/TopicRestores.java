@@ -8,8 +8,6 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicSources;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
@@ -134,10 +132,6 @@ public final class TopicRestores {
             "",
             call.origin(TopicServiceGrpc.getCreateTopicMethod()))
         .require();
-    Features.check(Feature.OBJECT_STORE, context.image()).require();
-    if (request.getRestoreHistory() > 1) {
-      checkOptions();
-    }
     int slash = from.indexOf('/');
     String clusterId = slash < 0 ? context.image().clusterId() : from.substring(0, slash);
     return cluster(FIELD, clusterId, request.getRestoreHistory())
@@ -149,12 +143,6 @@ public final class TopicRestores {
                 .thenApply(ok -> plan));
   }
 
-  /** A metadata leader of version 0.3.0 would ignore a history and the settings of a cluster. */
-  public void checkOptions() {
-    if (!context.image().brokersBelow(Feature.PINNED_RESTORES.level()).isEmpty()) {
-      Features.check(Feature.PINNED_RESTORES, context.image()).require();
-    }
-  }
 
   /** Reads the catalogs of a cluster that a request names, if this cluster may restore it. */
   public CompletableFuture<SavedCluster> cluster(String field, String clusterId, int history) {

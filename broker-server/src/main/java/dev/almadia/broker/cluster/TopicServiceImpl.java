@@ -8,8 +8,6 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.Page;
 import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
@@ -17,7 +15,6 @@ import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metadata.core.topics.TopicInheritance;
 import dev.almadia.broker.metadata.core.topics.TopicMirrors;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
-import dev.almadia.broker.metadata.core.topics.TopicSchemas;
 import dev.almadia.broker.metadata.core.topics.TopicSources;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.broker.metadata.core.topics.Topics;
@@ -127,22 +124,13 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     this.topics = new TopicLookup(context);
   }
 
-  /**
-   * Checks here too, because the metadata leader may run a version that ignores unknown settings,
-   * or that cannot name their feature.
-   */
-  private void refuseUnknownSettings(Topic topic) {
+  /** Checks here too, because the metadata leader may run a version that ignores unknown settings. */
+  private static void refuseUnknownSettings(Topic topic) {
     TopicConfigs.checkKnownSettings(topic.getConfig()).require();
-    if (TopicSchemas.isUsed(topic.getConfig())) {
-      Features.checkBeforeForwarding(Feature.SCHEMAS, image()).require();
-    }
   }
 
   @Override
   public void createTopic(CreateTopicRequest request, StreamObserver<CreateTopicResponse> out) {
-    if (request.getAssignmentsCount() > 0) {
-      Features.check(Feature.KAFKA, image()).require();
-    }
     refuseUnknownSettings(request.getTopic());
     TopicSources.check(request.getSources()).require();
     bindings.refuseHidden(request.getTopic(), TopicServiceGrpc.getCreateTopicMethod());
@@ -205,7 +193,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
         .thenApply(TopicServiceImpl::withWarnings);
   }
 
-  /** Each broker on the way sets the warnings, because a leader of version 0.3.0 returns none. */
+  /** Replaces the warnings, because the answer to a forwarded call has those of the leader. */
   private static CreateTopicResponse withWarnings(CreateTopicResponse created) {
     return created.toBuilder()
         .clearWarnings()
@@ -252,9 +240,6 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     refuseUnknownSettings(request.getTopic());
     TopicSources.check(request.getSources()).require();
     bindings.refuseHidden(request.getTopic(), TopicServiceGrpc.getUpdateTopicMethod());
-    if (TopicCommands.changesPartitions(request)) {
-      Features.check(Feature.TOPIC_GROWTH, image()).require();
-    }
     boolean needsStore =
         TopicTiering.isOn(request.getTopic().getConfig())
             && CallContext.current().hop() != Hop.FORWARDED;
@@ -336,7 +321,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
         imageWith(request.getTopic(), 0)
             .thenApply(image ->
                 TopicSources.described(
-                    TopicQueries.topic(image, request.getTopic()).value(), image))
+                    TopicQueries.topic(image, request.getTopic()).value()))
             .thenApply(topic -> GetTopicResponse.newBuilder().setTopic(topic).build()));
   }
 
@@ -448,7 +433,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     if (raftGroups.isEmpty()) {
       return CompletableFuture.completedFuture(answer.apply(ReplicaReports.Reports.NONE));
     }
-    return reports.askInSync(Partitions.brokersOf(partitions), raftGroups).thenApply(answer);
+    return reports.ask(Partitions.brokersOf(partitions), raftGroups).thenApply(answer);
   }
 
   private Decision<MetadataCommand> create(MetadataImage image, CreateTopicRequest asked) {

@@ -41,7 +41,7 @@ final class TopicSums {
         .thenCombineAsync(
             reports
                 .askSizes(Partitions.brokersOf(partitions), raftGroups)
-                .thenCompose(reports::withLaterFollowers),
+,
             (readings, found) -> {
               Map<String, TopicStats> sums = new LinkedHashMap<>();
               for (TopicImage topic : topics) {

@@ -14,9 +14,6 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.OperationImage;
-import dev.almadia.broker.metadata.core.OperationKind;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.log.LastEntries;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.core.Router;
@@ -30,7 +27,6 @@ import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Operation;
-import dev.almadia.v1.OperationState;
 import dev.almadia.v1.RecoverAction;
 import dev.almadia.v1.UnsafeRecoverRequest;
 import dev.almadia.v1.UnsafeRecoverResponse;
@@ -229,7 +225,7 @@ final class UnsafeRecovery {
                         context, finish(plan, call, report, operationId), ANSWER_MS, Ok.OK))
                 .thenCompose(ok -> collector.gather())
                 .thenApply(facts ->
-                    report.show().setOperation(operation(facts, operationId, report)).build()));
+                    report.show().setOperation(operation(facts, operationId)).build()));
   }
 
   private CompletableFuture<Ok> forceMetadata(RecoveryPlan plan) {
@@ -286,23 +282,11 @@ final class UnsafeRecovery {
     return fresh
         .run(plan, call, report)
         .thenCompose(ok ->
-            report.hasFailures() && Features.isUsed(Feature.DISK_RECOVERY, plan.disks().image())
-                ? records.fail(operationId, report.failures())
+            report.hasFailures()                ? records.fail(operationId, report.failures())
                 : CompletableFuture.completedFuture(ok));
   }
 
-  /** The id is 0 if the feature level allows no operation. The recovery is over then. */
-  private Operation operation(ClusterFacts facts, long id, RecoveryReport report) {
-    if (id == 0) {
-      return Operation.newBuilder()
-          .setKind(OperationKind.RECOVER.apiName())
-          .setResource("cluster")
-          .setState(
-              report.hasFailures()
-                  ? OperationState.OPERATION_STATE_FAILED
-                  : OperationState.OPERATION_STATE_DONE)
-          .build();
-    }
+  private Operation operation(ClusterFacts facts, long id) {
     MetadataImage image = context.image();
     OperationImage begun = image.operations().get(id);
     return begun == null

@@ -132,10 +132,6 @@ public record BrokerConfig(
       int stopMs,
       int diskStallLimitMs,
       long rebuildAfterMs) {
-    /** The constructor of version 0.3.0. */
-    public Timing(int tickMs, int electionTimeoutMs, int heartbeatMs, int stopMs) {
-      this(tickMs, electionTimeoutMs, heartbeatMs, stopMs, 60_000, 0);
-    }
   }
 
   /**
@@ -164,40 +160,7 @@ public record BrokerConfig(
       bounds = Map.copyOf(bounds);
     }
 
-    /** The bounds that 0.4.0 had. The others follow from this JVM's heap. */
-    public Memory(
-        long tailCacheBytes,
-        long inflightBytes,
-        long peerQueueBytes,
-        long memtableBytes,
-        long blockCacheBytes,
-        long schemaBytes) {
-      this(
-          tailCacheBytes,
-          inflightBytes,
-          peerQueueBytes,
-          memtableBytes,
-          blockCacheBytes,
-          schemaBytes,
-          Runtime.getRuntime().maxMemory(),
-          Map.of());
-    }
 
-    /** The bounds that 0.3.0 had, with the default for schemas. */
-    public Memory(
-        long tailCacheBytes,
-        long inflightBytes,
-        long peerQueueBytes,
-        long memtableBytes,
-        long blockCacheBytes) {
-      this(
-          tailCacheBytes,
-          inflightBytes,
-          peerQueueBytes,
-          memtableBytes,
-          blockCacheBytes,
-          128L << 20);
-    }
   }
 
   /**
@@ -255,66 +218,7 @@ public record BrokerConfig(
       long segmentBytesPerSecond,
       int autoCreatePartitions,
       long groupExpiryMs) {
-    /** The constructor of version 0.5.0. */
-    public Limits(
-        int maxPartitions,
-        int maxBatchBytes,
-        int maxCallsPerConnection,
-        int defaultReplicationFactor,
-        long diskReserveBytes,
-        long catchUpBytesPerSecond,
-        int maxProducersPerPartition,
-        int maxRecordIdsPerPartition,
-        int transactionTimeoutMaxMs,
-        int maxConnections,
-        int maxConnectionsPerAddress,
-        long segmentBytesPerSecond,
-        int autoCreatePartitions) {
-      this(
-          maxPartitions,
-          maxBatchBytes,
-          maxCallsPerConnection,
-          defaultReplicationFactor,
-          diskReserveBytes,
-          catchUpBytesPerSecond,
-          maxProducersPerPartition,
-          maxRecordIdsPerPartition,
-          transactionTimeoutMaxMs,
-          maxConnections,
-          maxConnectionsPerAddress,
-          segmentBytesPerSecond,
-          autoCreatePartitions,
-          0);
-    }
 
-    /** The constructor of version 0.2.0. */
-    public Limits(
-        int maxPartitions,
-        int maxBatchBytes,
-        int maxCallsPerConnection,
-        int defaultReplicationFactor,
-        long diskReserveBytes,
-        long catchUpBytesPerSecond,
-        int maxProducersPerPartition,
-        int maxRecordIdsPerPartition,
-        int transactionTimeoutMaxMs,
-        int maxConnections,
-        int maxConnectionsPerAddress) {
-      this(
-          maxPartitions,
-          maxBatchBytes,
-          maxCallsPerConnection,
-          defaultReplicationFactor,
-          diskReserveBytes,
-          catchUpBytesPerSecond,
-          maxProducersPerPartition,
-          maxRecordIdsPerPartition,
-          transactionTimeoutMaxMs,
-          maxConnections,
-          maxConnectionsPerAddress,
-          100 << 20,
-          0);
-    }
 
     /** The reserve follows from what is stored. */
     public static final long DISK_RESERVE_AUTO = -1;

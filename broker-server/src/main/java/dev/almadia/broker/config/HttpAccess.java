@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record HttpAccess(
     Mode mode, Mode enforcedMode, Set<String> origins, Set<String> hosts, @Nullable Mode registry) {
   /** Health and metrics only. */
-  public static final HttpAccess NONE = new HttpAccess(Mode.OFF, Mode.OFF, Set.of(), Set.of());
+  public static final HttpAccess NONE = new HttpAccess(Mode.OFF, Mode.OFF, Set.of(), Set.of(), null);
 
   /** Copies the sets. */
   public HttpAccess {
@@ -25,10 +25,6 @@ public record HttpAccess(
     hosts = Set.copyOf(hosts);
   }
 
-  /** As released with 0.2.0. */
-  public HttpAccess(Mode mode, Mode enforcedMode, Set<String> origins, Set<String> hosts) {
-    this(mode, enforcedMode, origins, hosts, null);
-  }
 
   /** The allowed calls in a cluster that does or does not enforce security. */
   public Mode mode(boolean isEnforced) {

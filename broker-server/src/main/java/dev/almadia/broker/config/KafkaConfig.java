@@ -30,7 +30,7 @@ public record KafkaConfig(
     boolean usesSendfile,
     List<Listener> listeners) {
   /** No Kafka port. */
-  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1, 0, 0);
+  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1, 0, 3_600_000, true, List.of());
 
   /**
    * One address of the Kafka port. Its clients are told the addresses of the other brokers'
@@ -97,65 +97,6 @@ public record KafkaConfig(
     return listeners.stream().anyMatch(listener -> !listener.listen().isLoopback());
   }
 
-  /** The constructor of version 0.4.0, for one listener without a name. */
-  public KafkaConfig(
-      @Nullable Endpoint listen,
-      @Nullable Endpoint advertise,
-      boolean isProxy,
-      int autoCreatePartitions,
-      int firstNodeId,
-      int sessionTimeoutMsMin,
-      int transactionTimeoutMsMax,
-      boolean usesSendfile) {
-    this(
-        listen,
-        advertise,
-        isProxy,
-        autoCreatePartitions,
-        firstNodeId,
-        sessionTimeoutMsMin,
-        transactionTimeoutMsMax,
-        usesSendfile,
-        listen == null
-            ? List.of()
-            : List.of(new Listener(Listener.DEFAULT_NAME, listen, advertise, isProxy, false)));
-  }
 
-  /** The constructor of version 0.3.0. */
-  public KafkaConfig(
-      @Nullable Endpoint listen,
-      @Nullable Endpoint advertise,
-      boolean isProxy,
-      int autoCreatePartitions,
-      int firstNodeId,
-      int sessionTimeoutMsMin,
-      int transactionTimeoutMsMax) {
-    this(
-        listen,
-        advertise,
-        isProxy,
-        autoCreatePartitions,
-        firstNodeId,
-        sessionTimeoutMsMin,
-        transactionTimeoutMsMax,
-        true);
-  }
 
-  /** The constructor of version 0.2.0. */
-  public KafkaConfig(
-      @Nullable Endpoint listen,
-      @Nullable Endpoint advertise,
-      boolean isProxy,
-      int autoCreatePartitions,
-      int firstNodeId,
-      int sessionTimeoutMinMs) {
-    this(
-        listen,
-        advertise,
-        isProxy,
-        autoCreatePartitions,
-        firstNodeId,
-        sessionTimeoutMinMs,
-        3_600_000);
-  }
 }

@@ -57,16 +57,5 @@ public record SecurityConfig(
       String scope,
       String groupsClaim,
       List<X509Certificate> cas) {
-    /** With the default scope, claim and CAs. */
-    public Jwt(String issuer, String audience, String keys, String consoleClientId) {
-      this(
-          issuer,
-          audience,
-          keys,
-          consoleClientId,
-          Setting.JWT_SCOPE.defaultValue(),
-          Setting.JWT_GROUPS_CLAIM.defaultValue(),
-          List.of());
-    }
   }
 }

@@ -102,12 +102,10 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                         round.problems.put(topic.name(), MirrorCode.NOT_ADOPTED.note(obstacle));
                       }
                     }))
-        .thenCompose(ok -> context.await(source.kind()))
-        .thenCompose(kind -> {
-          if (!chained.isEmpty() || (kind == MirrorSource.Kind.OLD_ALMADIA && !adopted.isEmpty())) {
+        .thenCompose(ok -> { if (!chained.isEmpty()) {
             round.differences.add(
                 MirrorCode.NOT_COMPARED.note(
-                    "a source or a mirror from before 0.5.0 can hide a circle of mirrors; check that the"
+                    "a mirror that is not whole can hide a circle of mirrors; check that the"
                         + " adopted topics take writes on some cluster"));
           }
           return round.read(stored.getMirror(), adopted.stream().map(TopicImage::name).toList());
@@ -131,10 +129,6 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
             switch (kind) {
               case KAFKA -> CompletableFuture.completedFuture(unknown);
               case ALMADIA -> context.await(source.call(method, request));
-              // Upgraded brokers answer before their feature level rises.
-              case OLD_ALMADIA ->
-                  Async.decided(context.await(source.call(method, request)))
-                      .thenApply(answer -> answer.isRefused() ? unknown : answer.value());
             })
         .thenApply(shown ->
             new Counterpart(

@@ -179,11 +179,6 @@ final class GroupCopier implements Copier {
       if (!found.problem().isEmpty()) {
         lack(MirrorGapKind.MIRROR_GAP_KIND_BEHIND, found.problem());
       }
-      if (kind == MirrorSource.Kind.OLD_ALMADIA) {
-        lack(
-            MirrorGapKind.MIRROR_GAP_KIND_LEFT_OUT,
-            "the groups' pauses and configs, and the producers' commit metadata, are mirrored once the source runs 0.5.0");
-      }
       watched.addAll(Maps.filterValues(found.offsets(), offsets -> !offsets.isEmpty()).keySet());
       watched.addAll(found.unreadable().keySet());
       List<String> all = List.copyOf(watched);

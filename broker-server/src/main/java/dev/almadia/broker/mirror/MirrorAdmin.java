@@ -8,8 +8,6 @@ import dev.almadia.broker.core.MirrorCode;
 import dev.almadia.broker.core.MirrorErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.mirror.core.Completeness;
 import dev.almadia.broker.mirror.core.MirrorSpecs;
 import dev.almadia.broker.mirror.core.MirrorStatus;
@@ -52,12 +50,11 @@ final class MirrorAdmin {
   }
 
   CompletableFuture<CreateMirrorResponse> create(CreateMirrorRequest request, Context call) {
-    Features.check(Feature.MIRRORS, context.image()).require();
     Mirror.Builder asked = request.getMirror().toBuilder();
     if (!asked.hasWhole()) {
-      asked.setWhole(!Features.check(Feature.WHOLE_MIRRORS, context.image()).isRefused());
+      asked.setWhole(true);
     }
-    Mirror wanted = merge(Mirror.getDefaultInstance(), asked.build());
+    Mirror wanted = MirrorSpecs.merge(Mirror.getDefaultInstance(), asked.build()).value();
     if (context.image().mirrors().containsKey(wanted.getMirror())) {
       return Async.refused(MirrorErrors.exists(wanted.getMirror()));
     }
@@ -80,7 +77,7 @@ final class MirrorAdmin {
 
   CompletableFuture<UpdateMirrorResponse> update(UpdateMirrorRequest request, Context call) {
     StoredMirror old = MirrorSpecs.find(context.image(), request.getMirror().getMirror()).value();
-    Mirror mirror = merge(old.getMirror(), request.getMirror());
+    Mirror mirror = MirrorSpecs.merge(old.getMirror(), request.getMirror()).value();
     var response = UpdateMirrorResponse.newBuilder().setMirror(mirror);
     boolean takesTopics = request.getAdopt() || request.hasCopyAnew();
     if (request.getMirror().getBootstrapServers().isEmpty()
@@ -127,12 +124,6 @@ final class MirrorAdmin {
         .thenApply(image -> DeleteMirrorResponse.getDefaultInstance());
   }
 
-  private Mirror merge(Mirror old, Mirror wanted) {
-    if (wanted.getWhole()) {
-      Features.check(Feature.WHOLE_MIRRORS, context.image()).require();
-    }
-    return MirrorSpecs.merge(old, wanted).value();
-  }
 
   private MetadataCommand.Builder command() {
     return MetadataCommand.newBuilder().setTimeMs(context.broker().wallMillis());

@@ -131,7 +131,7 @@ record MirrorContext(
             .collect(Collectors.toCollection(TreeSet::new));
     var reports = reports(mirror);
     var described = await(source.describe(names.isEmpty() ? null : own));
-    var open = await(source.kind().thenCompose(kind -> transactionsOf(source, kind, own)));
+    var open = await(transactionsOf(source, own));
     return CompletableFuture.allOf(reports, described, open)
         .thenApply(all ->
             Maps.filterKeys(described.join().topics(), own::contains).values().stream()
@@ -147,10 +147,7 @@ record MirrorContext(
   }
 
   private static CompletableFuture<Map<String, String>> transactionsOf(
-      MirrorSource source, MirrorSource.Kind kind, Set<String> topics) {
-    if (kind == MirrorSource.Kind.OLD_ALMADIA) {
-      return CompletableFuture.completedFuture(Map.of("", "the source is below feature level 4"));
-    }
+      MirrorSource source, Set<String> topics) {
     return Async.decided(source.openTransactions(topics))
         .thenApply(open ->
             open.isRefused()

@@ -7,8 +7,6 @@ import dev.almadia.broker.cluster.MetadataLeaderCall;
 import dev.almadia.broker.coordinator.GroupCalls;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.mirror.core.PromotionGate;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.Leaders;
@@ -174,7 +172,6 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
     return ServerMethodDefinition.create(
         method,
         Answers.unary((request, call) -> {
-          Features.checkBeforeForwarding(Feature.MIRRORS, context.image()).require();
           return leader.start(
               call,
               request,

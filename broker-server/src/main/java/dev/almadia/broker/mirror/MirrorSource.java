@@ -44,11 +44,10 @@ public interface MirrorSource extends AutoCloseable {
   /** What a source is. */
   enum Kind {
     KAFKA,
-    /** Almadia below feature level 4, which shows only what Kafka's protocol has. */
-    OLD_ALMADIA,
     ALMADIA
   }
 
+  /** Fails with SOURCE_REFUSED for an Almadia cluster that is older than 0.6.0. */
   default CompletableFuture<Kind> kind() {
     return CompletableFuture.completedFuture(Kind.KAFKA);
   }
@@ -60,7 +59,7 @@ public interface MirrorSource extends AutoCloseable {
   default <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {
     return CompletableFuture.failedFuture(
         MirrorErrors.ofSource(
-            MirrorCode.SOURCE_REFUSED.note("the source is not Almadia 0.5.0 or later")));
+            MirrorCode.SOURCE_REFUSED.note("the source is not Almadia")));
   }
 
   /**

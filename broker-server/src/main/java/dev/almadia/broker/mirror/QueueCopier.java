@@ -150,12 +150,9 @@ final class QueueCopier implements Copier {
 
     /** Why no group follows; empty if they do. */
     private String whyLeftOut() {
-      if (kind == MirrorSource.Kind.OLD_ALMADIA) {
-        return "a source below feature level 4 does not show all its settings; upgrade the source, or create the group here";
-      }
       return mirror.getWhole()
           ? ""
-          : "only a whole mirror copies it; at feature level 4, run: almadia mirrors alter "
+          : "only a whole mirror copies it; run: almadia mirrors alter "
               + mirror.getMirror()
               + " --whole";
     }

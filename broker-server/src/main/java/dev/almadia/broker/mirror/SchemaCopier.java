@@ -55,9 +55,6 @@ public final class SchemaCopier implements Copier {
       case KAFKA ->
           leftOut(
               "Kafka keeps them in a separate registry. The mirror does not check what 'almadia schemas import' copies from there");
-      case OLD_ALMADIA ->
-          leftOut(
-              "the source is below feature level 4. Upgrade it, or use 'almadia schemas import'");
       case ALMADIA ->
           mirror.getWhole()
               ? target.copy(
@@ -67,9 +64,9 @@ public final class SchemaCopier implements Copier {
                           .call(SchemaServiceGrpc.getExportSchemasMethod(), request)
                           .thenApply(Decision::value))
               : leftOut(
-                  "the mirror was created below feature level 4. At that level, use 'almadia mirrors alter "
+                  "the mirror is not whole. Use 'almadia mirrors alter "
                       + mirror.getMirror()
-                      + " --whole'. Until then, use 'almadia schemas import'");
+                      + " --whole', or 'almadia schemas import'");
     };
   }
 

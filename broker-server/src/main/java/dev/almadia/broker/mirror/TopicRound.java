@@ -11,8 +11,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
 import dev.almadia.broker.metadata.core.MetadataResult;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.ReplicationGoals;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.broker.metadata.core.topics.TopicInheritance;
@@ -161,9 +159,6 @@ final class TopicRound {
   CompletableFuture<?> adopt(
       TopicImage topic, MirrorOrigin.Builder origin, @Nullable Settings settings) {
     long nowMs = context.broker().wallMillis();
-    if (!Features.isUsed(Feature.ADOPTED_SETTINGS, image)) {
-      return propose(MirrorSpecs.setOrigins(List.of(topic), same -> origin, nowMs));
-    }
     if (settings == null) {
       return notAdopted(topic, HIDES_CONFIGS);
     }
@@ -191,12 +186,7 @@ final class TopicRound {
 
   private CompletableFuture<Map<String, Settings>> read(
       Mirror mirror, MirrorSource.Kind kind, List<String> names) {
-    long batchBytesMax = context.parts().facts().maxBatchBytes(image);
-    if (kind == MirrorSource.Kind.OLD_ALMADIA) {
-      leaveOut(
-          "",
-          "labels, compression, dedup.window, retention.records, retention.group and schema validation are not mirrored from a source below feature level 4; set them here, or upgrade it");
-    }
+    long batchBytesMax = context.parts().facts().maxBatchBytes();
     if (kind == MirrorSource.Kind.ALMADIA && !names.isEmpty()) {
       return context
           .await(new SourceLists(source, Set.copyOf(names)).originals())

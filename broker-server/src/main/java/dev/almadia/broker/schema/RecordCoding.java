@@ -6,8 +6,6 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.core.CopyEncoder;
@@ -108,12 +106,11 @@ final class RecordCoding {
   }
 
   private EncodeResponse encodeSome(CopyEncoder encoder, EncodeRequest request) {
-    boolean hasOldReaders = !Features.isUsed(Feature.CONFLUENT_FRAMING, broker.image());
     return EncodeResponse.newBuilder()
         .addAllData(
             some(
                 request.getJsonCount(),
-                at -> encoder.encode(at, hasOldReaders).value(),
+                at -> encoder.encode(at).value(),
                 ByteString::size))
         .setOriginsUsed(true)
         .setSchemaId(encoder.source().id())

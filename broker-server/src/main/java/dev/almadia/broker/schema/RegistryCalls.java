@@ -22,8 +22,6 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Failures;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.core.Change;
@@ -227,7 +225,6 @@ final class RegistryCalls {
                 change(request, call, allowed, deleteRule(request, call))));
   }
 
-  /** This is no flag of DeleteSchema, because version 0.4.0 would ignore a flag, and delete. */
   CompletableFuture<PreviewSchemaDeleteResponse> previewDelete(
       PreviewSchemaDeleteRequest preview, CallContext call) {
     DeleteSchemaRequest request = preview.getRequest();
@@ -266,10 +263,6 @@ final class RegistryCalls {
   CompletableFuture<UpdateSubjectConfigResponse> updateConfig(
       UpdateSubjectConfigRequest request, CallContext call) {
     String subject = request.getConfig().getSubject();
-    Decision<Ok> enabled =
-        request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_READONLY_OVERRIDE
-            ? Features.check(Feature.READONLY_OVERRIDE, broker.image())
-            : Decision.ok();
     Supplier<Decision<Ok>> allowed =
         () ->
             subject.isEmpty() || request.getConfig().getMode() == SubjectMode.SUBJECT_MODE_IMPORT
@@ -287,7 +280,7 @@ final class RegistryCalls {
                     request,
                     call,
                     allowed,
-                    registry -> enabled.then(same -> SubjectConfigs.update(registry, request)))));
+                    registry -> SubjectConfigs.update(registry, request))));
   }
 
   /** The gate checks and audits this call. */
@@ -376,12 +369,11 @@ final class RegistryCalls {
   private <T> Decision<Change<T>> bounded(
       Caller caller, Function<Registry, Decision<Change<T>>> rule, Registry registry) {
     String owner =
-        Features.isUsed(Feature.OWNERS, broker.image()) ? caller.principal() : Caller.NOBODY;
+        caller.principal();
     // An administrator's import, and callers that cannot be told apart, may fill the whole
     // registry.
     boolean hasShare = !owner.isEmpty() && !broker.access().isAdmin(caller);
-    return Features.check(Feature.SCHEMAS, broker.image())
-        .then(ok -> rule.apply(registry))
+    return rule.apply(registry)
         .then(change -> change.ownedBy(owner, registry).within(registry, log.bytesMax()))
         .then(change ->
             hasShare

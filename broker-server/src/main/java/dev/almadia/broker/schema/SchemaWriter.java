@@ -8,8 +8,6 @@ import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -244,7 +242,6 @@ final class SchemaWriter {
 
     /** Another broker may create the topic at the same time. */
     private void createTopic() {
-      Features.check(Feature.SCHEMAS, broker.image()).require();
       limitTries();
       after(
           Async.decided(partition.create()),

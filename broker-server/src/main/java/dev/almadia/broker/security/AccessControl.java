@@ -14,8 +14,6 @@ import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.Action;
 import dev.almadia.broker.metadata.core.access.Actions;
 import dev.almadia.broker.metadata.core.access.Principals;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.security.audit.AuditLog;
 import dev.almadia.broker.security.auth.Authenticator;
 import dev.almadia.broker.security.tls.BrokerNames;
@@ -151,7 +149,7 @@ public final class AccessControl {
 
   private boolean holds(Caller caller, Action action, String resource) {
     return isUnrestricted(caller)
-        || (isReplayed() && rights().allows(atThisLevel(caller), action, resource));
+        || (isReplayed() && rights().allows(caller, action, resource));
   }
 
   /** Whether the caller has the permission for this call on at least one name, in any mode. */
@@ -159,15 +157,9 @@ public final class AccessControl {
     return isUnrestricted(caller)
         || (isReplayed()
             && rights()
-                .allowsAny(atThisLevel(caller), Actions.of(permission, caller.callOf(method))));
+                .allowsAny(caller, Actions.of(permission, caller.callOf(method))));
   }
 
-  /** Brokers of 0.3.0 know no subjects, and all brokers must give the same answer. */
-  private Caller atThisLevel(Caller caller) {
-    return caller.subject().isEmpty() || Features.isUsed(Feature.FULL_ACLS, state.image().get())
-        ? caller
-        : caller.withSubject("");
-  }
 
   /** Like Kafka's super users, the {@code admins} setting is beyond the reach of a deny. */
   private boolean isUnrestricted(Caller caller) {
@@ -419,14 +411,12 @@ public final class AccessControl {
   }
 
   /**
-   * Whether forwarded calls name this caller. Older brokers must not get that header, and an
-   * unsecured cluster saves its cost.
+   * Whether forwarded calls name this caller. An unsecured cluster saves that header for anonymous callers.
    */
   public boolean isForwarded(Caller caller) {
     return !isOff()
         || revision() > 0
-        || (caller.kind() != Caller.Kind.ANONYMOUS
-            && Features.isUsed(Feature.SECURITY, state.image().get()));
+        || caller.kind() != Caller.Kind.ANONYMOUS;
   }
 
   /** Whether the local rights can be trusted. */

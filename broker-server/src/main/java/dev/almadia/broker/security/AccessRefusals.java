@@ -87,7 +87,7 @@ public final class AccessRefusals {
         "not_a_broker");
   }
 
-  /** It has the reason of a starting broker, on which released clients use another one. */
+  /** It has the reason of a starting broker, on which clients use another one. */
   static BrokerError outdated(int brokerId) {
     return BrokerError.of(
             ErrorReason.ERROR_REASON_BROKER_STARTING,

@@ -6,8 +6,6 @@ import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataStateMachine;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.log.LocalLosses;
@@ -52,7 +50,6 @@ public final class DirectoryRepair implements AutoCloseable {
   private final GapFiller filler;
   private final ReplicaRevival revival;
   private final RepairPlan plan;
-  private final boolean takesStandIns;
 
   /**
    * The entry that has created the newest replica of the store, and so is committed; 0 if it is in
@@ -67,7 +64,6 @@ public final class DirectoryRepair implements AutoCloseable {
     MetadataImage image = adoptReplicas(directory.brokerId());
     this.revival = new ReplicaRevival(directory, store, image);
     revival.run();
-    this.takesStandIns = Features.isUsed(Feature.LOST_BATCHES, image);
     this.plan = makePlan(image);
   }
 
@@ -86,7 +82,7 @@ public final class DirectoryRepair implements AutoCloseable {
                 one.outcome() != Outcome.REMOVED && !one.isMetadata() && one.lostEntries() > 0)
             .map(RepairPlan.Replica::raftGroupId)
             .collect(Collectors.toSet());
-    if (cut.isEmpty() || !first.takesStandIns) {
+    if (cut.isEmpty()) {
       return first;
     }
     first.close();

@@ -216,7 +216,7 @@ final class PeerConnections implements AutoCloseable {
     for (int brokerId : images.get().brokers().keySet()) {
       if (isHeard(brokerId)) {
         heard.put(
-            brokerId, new DiskJudge.Peer(diskReports.get(brokerId), disks.syncedRoundOf(brokerId)));
+            brokerId, new DiskJudge.Peer(diskReports.get(brokerId)));
       }
     }
     return heard;

@@ -4,8 +4,6 @@ package dev.almadia.broker.server;
 import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.producer.RemadeState;
 import dev.almadia.broker.partition.core.segment.SegmentSummary;
 import dev.almadia.raft.store.StoreException;
@@ -85,10 +83,8 @@ final class ReplicaRevival {
     RemadeState state = new RemadeState(log.start(), log.checkpoint(), log::forEach);
     Map<String, Long> sizes = segments.restore().getOrDefault(raftGroupId, Map.of());
     List<String> unreadable =
-        Features.isUsed(Feature.SEGMENTS, image)
-            ? state.addSegments(
-                sizes.keySet(), name -> summaryOf(raftGroupId, name, sizes.getOrDefault(name, 0L)))
-            : List.of();
+state.addSegments(
+                sizes.keySet(), name -> summaryOf(raftGroupId, name, sizes.getOrDefault(name, 0L)));
     losses.put(
         raftGroupId,
         "it may forget producers' sequences, record ids, the outcomes of transactions and the progress of queues, and trimmed or aborted records may return"

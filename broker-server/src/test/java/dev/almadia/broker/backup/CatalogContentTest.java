@@ -66,12 +66,6 @@ class CatalogContentTest {
     assertThat(offsets(QueueBackups.of(restarted, saved).get(0))).containsExactly(2L, 4L);
   }
 
-  @Test
-  void belowLevelThreeACatalogHasNoQueueGroups() {
-    MetadataImage older = withQueue(tiered(2, 3), StoredQueueGroup.newBuilder().setGroup("q"));
-
-    assertThat(CatalogContent.of(older, NONE, 1, 0).getQueueGroupsList()).isEmpty();
-  }
 
   @Test
   void aRestoredQueueIsCappedAtTheEndAndGetsOnlyItsOwnDeadLetterTopic() {

@@ -17,7 +17,7 @@ class SavedGroupsTest {
 
   @Test
   void manyOffsetsArePackedAndStayInLaterCatalogs() {
-    Catalog catalog = CatalogContent.of(Images.brokers(1), saved(true), 1, 0);
+    Catalog catalog = CatalogContent.of(Images.brokers(1), saved(), 1, 0);
 
     List<CatalogGroup> read = new ArrayList<>();
     catalog.getPackedGroupsList().forEach(part -> read.addAll(SavedGroups.unpack(part)));
@@ -29,16 +29,12 @@ class SavedGroupsTest {
 
   @Test
   void equalOffsetsGiveAnEqualCatalogSoThatNoneIsWritten() {
-    assertThat(saved(true)).isEqualTo(saved(true));
+    assertThat(saved()).isEqualTo(saved());
   }
 
-  @Test
-  void nothingIsPackedWhileEarlierVersionsMayReadIt() {
-    assertThat(saved(false).getGroupsList()).isEqualTo(groups);
-  }
 
-  private Catalog saved(boolean mayPack) {
-    SavedGroups saved = new SavedGroups(mayPack);
+  private Catalog saved() {
+    SavedGroups saved = new SavedGroups();
     groups.forEach(saved::add);
     return saved.build();
   }

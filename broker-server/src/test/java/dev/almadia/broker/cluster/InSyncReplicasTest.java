@@ -30,7 +30,6 @@ class InSyncReplicasTest {
 
   private final Map<Integer, Map<Long, ReplicaReport>> reports = new TreeMap<>();
 
-  /** Without ids, the leader is one of 0.5.0. */
   private Set<State> shortfall(Integer... inSync) {
     ReplicaReport leader =
         replica(COMMITTED)
@@ -65,20 +64,11 @@ class InSyncReplicasTest {
     assertThat(shortfall(1, 2)).containsExactly(State.CATCHING_UP);
   }
 
-  @Test
-  void aFollowerOfAnOldLeaderMustHaveItsCommitIndex() {
-    report(3, replica(COMMITTED - 1));
-    assertThat(shortfall()).containsExactly(State.CATCHING_UP);
-
-    report(3, replica(COMMITTED));
-    assertThat(shortfall()).isEmpty();
-  }
 
   @Test
   void theNextLifeOfOneThatLostItsDiskCountsOnceItVotes() {
     report(3, replica(COMMITTED).setLife(1));
 
-    assertThat(shortfall()).containsExactly(State.CATCHING_UP);
     assertThat(shortfall(1, 2, 3)).containsExactly(State.CATCHING_UP);
     assertThat(shortfall(1, 2, ReplicaId.of(3, 1))).isEmpty();
   }

@@ -71,7 +71,7 @@ class ConfigLoaderTest {
             with("tick-ms", "30"),
             Map.of("ALMADIA_TICK_MS", "20", "ALMADIA_HEARTBEAT_MS", "40"));
 
-    assertThat(config.timing()).isEqualTo(new BrokerConfig.Timing(30, 300, 40, 5000));
+    assertThat(config.timing()).isEqualTo(new BrokerConfig.Timing(30, 300, 40, 5000, 60_000, 0));
   }
 
   @Test

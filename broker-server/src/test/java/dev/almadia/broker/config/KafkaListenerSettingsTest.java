@@ -4,6 +4,7 @@ package dev.almadia.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.List;
 import dev.almadia.broker.config.KafkaConfig.Listener;
 import java.util.HashMap;
 import java.util.Map;
@@ -58,7 +59,7 @@ class KafkaListenerSettingsTest {
                 0,
                 1,
                 config.sessionTimeoutMsMin(),
-                config.transactionTimeoutMsMax()));
+                config.transactionTimeoutMsMax(), true, List.of(new Listener(Listener.DEFAULT_NAME, new Endpoint("a", 1), new Endpoint("b", 2), true, false))));
     assertThat(config.hasNames()).isFalse();
     assertThat(load("a:1", "kafka-plaintext-listeners", "default").listeners())
         .allMatch(Listener::allowsPlaintext);

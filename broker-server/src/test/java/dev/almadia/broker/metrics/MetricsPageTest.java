@@ -76,15 +76,14 @@ class MetricsPageTest {
   }
 
   private List<String> lines(String prefix) {
-    return page.scrape(false).lines().filter(line -> line.startsWith(prefix)).toList();
+    return page.scrape().lines().filter(line -> line.startsWith(prefix)).toList();
   }
 
   @Test
-  void releasedNamesAreLeftOutOnlyOnRequest() {
+  void namesThatBreakPrometheusRulesAreLeftOut() {
     new ProcessorMetrics().bindTo(meters);
 
-    assertThat(page.scrape(true)).contains("\nsystem_cpu_count ", "\nprocess_cpu_time_ns_total ");
-    assertThat(page.scrape(false))
+    assertThat(page.scrape())
         .doesNotContain("system_cpu_count", "process_cpu_time_ns")
         .contains("\nprocess_cpu_usage ");
   }
@@ -100,7 +99,7 @@ class MetricsPageTest {
     traffic.read(orders, 1, 10);
 
     assertThat(traffic.byTopic()).isEmpty();
-    assertThat(page.scrape(false)).doesNotContain("orders");
+    assertThat(page.scrape()).doesNotContain("orders");
     assertThat(traffic.total()).isEqualTo(new Counts(2, 20, 1, 10));
   }
 

@@ -102,7 +102,7 @@ record AclHandlers(ClusterView cluster) {
     List<ApiError> errors = new ArrayList<>();
     for (var creation : request.creations()) {
       Acl acl = KafkaForms.aclOf(creation);
-      Decision<?> valid = KafkaAccessPlanner.checkAcl(cluster.image(), acl);
+      Decision<?> valid = KafkaAccessPlanner.checkAcl(acl);
       if ((!acl.getDeny() && creation.permissionType() != AclPermissionType.ALLOW.code())
           || creation.host().isEmpty()
           || !PatternType.fromCode(creation.resourcePatternType()).isSpecific()) {

@@ -113,7 +113,7 @@ public class SchemaCheckBenchmark {
             .value();
     ByteString value = ByteString.EMPTY;
     for (int lines = 1; value.size() < RECORD_BYTES; lines++) {
-      value = encoder.encode(0, orderOf(lines), false).value();
+      value = encoder.encode(0, orderOf(lines)).value();
     }
     Record record = Record.newBuilder().setValue(value).build();
     RecordSet set =

@@ -9,8 +9,6 @@ import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.LeaderReads;
 import dev.almadia.broker.routing.RetryBudget;
@@ -88,8 +86,6 @@ final class AccessProposer {
       Function<Outcome, R> answer) {
     CallContext call = CallContext.current();
     String name = method.getFullMethodName();
-    // Checked here too, because the leader may run a version without this service.
-    Features.check(Feature.SECURITY, context.image()).require();
     Answers.sendWhenDone(
         out,
         new UnaryLeaderCall<>(context, parts.forwarder(), method, request, Forwarder.Effect.WRITE)

@@ -18,8 +18,6 @@ import dev.almadia.broker.metadata.core.access.ApiTokens;
 import dev.almadia.broker.metadata.core.access.Passwords;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.StoredKey;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.Page;
 import dev.almadia.broker.metadata.core.topics.PageRules;
 import dev.almadia.broker.routing.BrokerContext;
@@ -123,11 +121,7 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
         AccessServiceGrpc.getGrantRoleMethod(),
         request,
         out,
-        image ->
-            CompletableFuture.completedFuture(
-                BindingPlanner.grant(image.access(), request.getBinding())
-                    .then(change ->
-                        BindingPlanner.checkLevel(request.getBinding(), image).map(ok -> change))),
+        Plan.of(access -> BindingPlanner.grant(access, request.getBinding())),
         done ->
             GrantRoleResponse.newBuilder()
                 .setBinding(
@@ -176,10 +170,6 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
   @Override
   public void explainAccess(
       ExplainAccessRequest request, StreamObserver<ExplainAccessResponse> out) {
-    // Until then no ACL applies by a subject, and the answer would be wrong.
-    if (!request.getSubject().isEmpty() || Acls.isSubject(request.getPrincipal())) {
-      Features.check(Feature.FULL_ACLS, context.image()).require();
-    }
     Answers.send(out, AccessQueries.explain(access(), admins, request).value());
   }
 
@@ -247,7 +237,7 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
                 .supply(() -> KafkaAccessPlanner.setPassword(image, salted(image, request), id)),
         done ->
             SetPasswordResponse.newBuilder()
-                // Released callers take false to mean that the user has no password.
+                // Callers take false to mean that the user has no password.
                 .setChanged(
                     done.isChanged()
                         || !request.getPassword().isEmpty()
@@ -299,9 +289,6 @@ public final class AccessServiceImpl extends AccessServiceGrpc.AccessServiceImpl
 
   @Override
   public void setQuota(SetQuotaRequest request, StreamObserver<SetQuotaResponse> out) {
-    if (request.getQuota().getInheritsDefault()) {
-      Features.check(Feature.QUOTA_DEFAULTS, context.image()).require();
-    }
     String principal = Principals.normalize(request.getQuota().getPrincipal());
     proposer.serve(
         AccessServiceGrpc.getSetQuotaMethod(),

@@ -226,7 +226,7 @@ final class Blockers {
       }
     }
     String restore =
-        RestoreAdvice.of(image, placed.topic(), String.valueOf(partition.partition()), "");
+        RestoreAdvice.of( placed.topic(), String.valueOf(partition.partition()), "");
     add(
         placed.resource(),
         "NO_LEADER",

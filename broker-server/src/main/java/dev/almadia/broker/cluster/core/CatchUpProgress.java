@@ -18,12 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether one replica of a starting broker has caught up, so that another broker of its
  * Raft group may stop. Pure; one thread.
  *
- * <p>The replica must be {@link InSyncReplicas in sync}. A leader up to 0.5.0 does not tell that.
- * The replica must then reach the commit index of the previous round of reports, which is the same
- * rule as seen from outside.
- *
- * <p>The goal is a commit index, not the leader's last index, because a majority holds that
- * already. Full disks therefore cannot keep all brokers waiting.
+ * <p>The replica must be {@link InSyncReplicas in sync}.
  */
 public final class CatchUpProgress {
   /** A Raft group with fewer voters cannot spare one. */
@@ -50,7 +45,6 @@ public final class CatchUpProgress {
 
   private final int self;
   private final int leaderlessRoundsMax;
-  private long previousCommitIndex = Long.MAX_VALUE;
   private int leaderlessRounds;
   private State state = State.NO_LEADER;
 
@@ -80,17 +74,11 @@ public final class CatchUpProgress {
   private State decide(List<Integer> target, Map<Integer, ReplicaReport> reports) {
     ReplicaReport leader = leaderOf(reports.values());
     if (leader == null) {
-      previousCommitIndex = Long.MAX_VALUE;
       boolean isLed = reports.values().stream().anyMatch(CatchUpProgress::hearsLeader);
       leaderlessRounds = isLed ? 0 : Math.min(leaderlessRounds, leaderlessRoundsMax) + 1;
       return leaderlessRounds > leaderlessRoundsMax ? State.NO_MAJORITY : State.NO_LEADER;
     }
     leaderlessRounds = 0;
-    // A new leader may know of fewer commits than its followers.
-    long commitIndex =
-        reports.values().stream().mapToLong(ReplicaReport::getCommitIndex).max().orElseThrow();
-    long goalIndex = Math.min(previousCommitIndex, commitIndex);
-    previousCommitIndex = commitIndex;
 
     GroupConfig config = GroupConfigCodec.decode(leader.getConfig().toByteArray());
     List<Integer> localVoters =
@@ -112,9 +100,7 @@ public final class CatchUpProgress {
       return State.NOT_VOTING;
     }
     boolean keepsUp =
-        InSyncReplicas.lacksVerdict(leader)
-            ? own.getCommitIndex() >= goalIndex
-            : leader.getInSyncReplicaIdsList().contains(localVoters.get(0));
+leader.getInSyncReplicaIdsList().contains(localVoters.get(0));
     return keepsUp && InSyncReplicas.hasSegments(own) ? State.CAUGHT_UP : State.BEHIND;
   }
 

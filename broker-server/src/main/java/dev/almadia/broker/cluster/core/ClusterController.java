@@ -8,8 +8,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.EndOperation;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -139,9 +137,7 @@ public final class ClusterController {
       return;
     }
     // An operator's cancellation may reach the log before this command.
-    if (Features.isUsed(Feature.MOVE_PRECONDITIONS, image)) {
-      image.runningOperations().forEach(running -> targets.addRunningOperationIds(running.id()));
-    }
+    image.runningOperations().forEach(running -> targets.addRunningOperationIds(running.id()));
     commands.add(command(facts).setSetTargets(targets).build());
   }
 

@@ -71,12 +71,11 @@ public final class DiskJudge {
   /**
    * The latest news of a peer that is heard.
    *
-   * @param report null if it sends none, because it runs an older version
-   * @param syncedRound the last synced round of its store, which all versions send
+   * @param report null until its first one arrives
    */
-  public record Peer(@Nullable DiskReport report, long syncedRound) {
+  public record Peer(@Nullable DiskReport report) {
     private long progress() {
-      return report == null ? syncedRound : report.syncs();
+      return report == null ? 0 : report.syncs();
     }
   }
 
@@ -154,8 +153,8 @@ public final class DiskJudge {
   }
 
   /**
-   * Whether this delay is long, and much longer than that of most peers. An older peer does not
-   * tell its delay, and would hand leaderships back.
+   * Whether this delay is long, and much longer than that of most peers. It is false until every
+   * peer has reported its delay.
    */
   private static boolean isWorse(long sampleMs, Collection<Peer> peers) {
     int better = 0;
@@ -175,12 +174,10 @@ public final class DiskJudge {
       return false;
     }
     DiskReport report = one.peer().report();
-    // An older peer does not probe, so it has no news while it is idle.
-    return report == null
-        || (isFresh(one)
+    return report != null && isFresh(one)
             && report.state() != DiskState.STALLED
             && report.waitMs() < STALL_MS
-            && report.delayMs() * WORSE_FACTOR <= waitMs);
+            && report.delayMs() * WORSE_FACTOR <= waitMs;
   }
 
   private boolean isFresh(Seen one) {

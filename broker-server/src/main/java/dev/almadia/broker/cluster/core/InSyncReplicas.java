@@ -2,10 +2,7 @@
 package dev.almadia.broker.cluster.core;
 
 import dev.almadia.internal.v1.ReplicaReport;
-import dev.almadia.raft.core.config.GroupConfig;
-import dev.almadia.raft.core.config.GroupConfigCodec;
 import dev.almadia.raft.core.config.ReplicaId;
-import dev.almadia.v1.ReplicaRole;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,23 +47,8 @@ public final class InSyncReplicas {
     return report.getSegments().getMissing() <= report.getSegments().getLost();
   }
 
-  /** Whether this is the report of a leader up to 0.5.0, which does not tell who is in sync. */
-  public static boolean lacksVerdict(ReplicaReport report) {
-    return report.getRole() == ReplicaRole.REPLICA_ROLE_LEADER
-        && report.getInSyncReplicaIdsCount() == 0;
-  }
 
-  /**
-   * Without a verdict, a voter must have the commit index of the leader's report. Under load, that
-   * takes a report of the voter that is younger than the leader's.
-   */
   private static boolean keepsUp(int brokerId, ReplicaReport report, ReplicaReport leader) {
-    int replicaId = ReplicaId.of(brokerId, report.getLife());
-    if (!lacksVerdict(leader)) {
-      return leader.getInSyncReplicaIdsList().contains(replicaId);
-    }
-    GroupConfig config = GroupConfigCodec.decode(leader.getConfig().toByteArray());
-    return (config.voters().contains(replicaId) || config.outgoing().contains(replicaId))
-        && report.getLastIndex() >= leader.getCommitIndex();
+    return leader.getInSyncReplicaIdsList().contains(ReplicaId.of(brokerId, report.getLife()));
   }
 }

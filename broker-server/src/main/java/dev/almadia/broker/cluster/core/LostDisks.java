@@ -9,8 +9,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.ArrayList;
@@ -155,10 +153,6 @@ public record LostDisks(
           : who + " has not registered its disk yet; recover again when it has";
     }
     if (isDamaged(raftGroupId, broker)) {
-      if (!Features.isUsed(Feature.DISK_RECOVERY, image)) {
-        return who
-            + " has a damaged replica; finish the upgrade, or stop that broker, and name it as lost";
-      }
       return isNamed
           ? ""
           : who
@@ -196,8 +190,7 @@ public record LostDisks(
     boolean hasRanges =
         reports.keySet().stream()
             .anyMatch(broker -> reportOf(raftGroupId, broker).getDamageCount() > 0);
-    return (placed != null && hasRanges && Features.isUsed(Feature.LOST_BATCHES, image)
-            ? "run '" + RepairHints.giveUp(placed) + "', or "
+    return (placed != null && hasRanges            ? "run '" + RepairHints.giveUp(placed) + "', or "
             : "")
         + "stop that broker and run '"
         + RepairHints.repair("DIR")

@@ -11,8 +11,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.metadata.core.topics.TopicQueries;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
@@ -46,8 +44,7 @@ public final class PartitionRestoreRules {
 
   /** Finds the partition, if its topic can be restored. */
   public static Decision<PartitionOfTopic> find(MetadataImage image, String name, int partition) {
-    return Features.check(Feature.PARTITION_RESTORES, image)
-        .then(ok -> TopicQueries.topic(image, name))
+    return TopicQueries.topic(image, name)
         .then(topic -> {
           if (partition < 0 || partition >= topic.partitions().size()) {
             return Decision.refuse(

@@ -4,9 +4,6 @@ package dev.almadia.broker.cluster.core;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
-import dev.almadia.broker.metadata.core.topics.RestoreAdvice;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.LostReplica;
@@ -221,14 +218,6 @@ public record RaftGroupRecovery(
       if (!doubts.isEmpty()) {
         return none(doubts.get(0));
       }
-      if (!Features.isUsed(Feature.DISK_RECOVERY, disks.image())) {
-        return none(
-            "no replica is left; finish the upgrade and recover again, or "
-                + (isTiered
-                    ? "keep its topic, and copy the uploaded records with "
-                        + RestoreAdvice.command(disks.image(), placed.topic().name(), "N")
-                    : "delete its topic"));
-      }
       List<Integer> unfinished =
           usable.values().stream()
               .filter(one -> one.report().getLastIndex() > 0 || !one.config().voters().isEmpty())
@@ -335,10 +324,7 @@ public record RaftGroupRecovery(
           + (placed == null && best.report().getCommitIndex() < best.report().getLastIndex()
               ? "; this plan may lack the newest partitions, so recover again if one stays without a leader"
               : "")
-          + (raftGroupId == MetadataImage.METADATA_GROUP
-                  && !Features.isUsed(Feature.SKIPPED_IDS, disks.image())
-              ? "; below feature level 3, its etags and ids are given again"
-              : "");
+;
     }
 
     private String lostOffsets(RecoveryCandidate best) {

@@ -9,8 +9,6 @@ import dev.almadia.broker.metadata.core.OperationImage;
 import dev.almadia.broker.metadata.core.OperationImage.Move;
 import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.PartitionImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.placement.ReplicaPlacement;
 import dev.almadia.broker.metadata.core.placement.Zones;
 import dev.almadia.internal.v1.MetadataCommand;
@@ -78,7 +76,7 @@ public final class Rebuilds {
   /** A drained broker is down on purpose, and a decommissioned one has an operation of its own. */
   private NavigableSet<Integer> dead(MetadataImage image, ClusterFacts facts) {
     NavigableSet<Integer> dead = new TreeSet<>();
-    if (afterMillis > 0 && Features.isUsed(Feature.REBUILDS, image) && isMinority(image, facts)) {
+    if (afterMillis > 0&& isMinority(image, facts)) {
       downSince.forEach((broker, since) -> {
         if (facts.nowMillis() - since >= afterMillis
             && facts.isGoneFor(broker, afterMillis)

@@ -8,8 +8,6 @@ import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.metadata.core.QueueImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.OperationRecord;
@@ -104,10 +102,9 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
     return !DiskNeed.of(disks.image(), broker, disks.reports()).neededFor().isEmpty();
   }
 
-  /** The command that gives the disks up. Below feature level 3, it may name no broker. */
+  /** The command that gives the disks up. */
   public StartRecovery start(String requestedBy) {
     MetadataImage image = disks.image();
-    boolean isBound = Features.isUsed(Feature.DISK_RECOVERY, image);
     StartRecovery.Builder start = StartRecovery.newBuilder().addAllLostBrokerIds(disks.down());
     OperationRecord.Builder operation =
         start
@@ -121,16 +118,13 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
             .addMovesBuilder()
             .setGroupId(one.raftGroupId())
             .addAllBrokerIds(brokers)
-            .addAllExpectedBrokerIds(isBound ? brokers : List.of());
+            .addAllExpectedBrokerIds(brokers);
       }
       one.unusable().forEach(id -> start.addLostReplicas(replica(one.raftGroupId(), id)));
     }
-    if (isBound) {
       start.addAllDisks(image.disks()).addAllRunningBrokerIds(disks.running());
       if (!metadata().isEmpty()) {
-        image.partitionsByRaftGroup().values().forEach(one -> addForgotten(one.partition(), start));
-      }
-    }
+        image.partitionsByRaftGroup().values().forEach(one -> addForgotten(one.partition(), start)); }
     return start.setMessage(message(requestedBy, operation.getMovesCount())).build();
   }
 

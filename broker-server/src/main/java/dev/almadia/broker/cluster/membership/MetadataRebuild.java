@@ -6,8 +6,6 @@ import dev.almadia.broker.cluster.core.health.RepairHints;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
@@ -130,12 +128,7 @@ public final class MetadataRebuild {
     if (parts.note().isRebuiltTooOften(context.machineMillis())) {
       return "it was rebuilt three times within an hour: check the disk, and replace it";
     }
-    MetadataImage image = context.image();
-    return RepairHints.ofMetadata(
-        context.brokerId(),
-        !knowsOthers,
-        needsUpgrade
-            || (image.featureLevel() > 0 && !Features.isUsed(Feature.METADATA_REBUILDS, image)));
+    return RepairHints.ofMetadata(context.brokerId(), !knowsOthers);
   }
 
   /**

@@ -119,18 +119,8 @@ public final class MonitorQueries {
   private <Q, R> CompletableFuture<R> askOther(
       int brokerId, MethodDescriptor<Q, R> method, Q request) {
     Map<Integer, BrokerImage> known = context.image().brokers();
-    BrokerImage other = known.get(brokerId);
-    if (other == null) {
+    if (!known.containsKey(brokerId)) {
       throw new BrokerException(ClusterErrors.brokerNotFound(brokerId, known.keySet()));
-    }
-    if (other.featureLevel() == 0) {
-      // Version 0.1.0 refuses an unknown method without a reason, which would look like an outage.
-      return Async.refused(
-          BrokerError.of(
-              ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED,
-              "Broker " + brokerId + " runs version " + other.version() + ", which lacks this call",
-              "feature",
-              "monitoring"));
     }
     return context.isReachable(brokerId)
         ? poll.call(brokerId, CallContext.current().caller(), method, request)

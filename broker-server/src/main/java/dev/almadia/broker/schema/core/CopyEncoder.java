@@ -49,7 +49,7 @@ public final class CopyEncoder {
   }
 
   /** Encodes the document at this position of the request, as {@link RecordEncoder#encode} does. */
-  public Decision<ByteString> encode(int at, boolean hasOldReaders) {
+  public Decision<ByteString> encode(int at) {
     DocumentOrigin origin =
         at < request.getOrigins().getItemsCount()
             ? request.getOrigins().getItems(at)
@@ -67,7 +67,7 @@ public final class CopyEncoder {
     }
     int id = origin.getSchemaId();
     if (id == 0 || id == source().id()) {
-      return encode(at, origin, source().id(), hasOldReaders);
+      return encode(at, origin, source().id());
     }
     Subject subject = registry.subject(source().subject());
     // A plain topic takes only the latest version.
@@ -86,16 +86,16 @@ public final class CopyEncoder {
                 || reproduces(at, origin, id)
                 || !reproduces(at, origin, source().id()));
     if (prefersOwn) {
-      Decision<ByteString> copy = encode(at, origin, id, hasOldReaders);
+      Decision<ByteString> copy = encode(at, origin, id);
       if (request.getIsKey() || !copy.isRefused()) {
         return copy;
       }
     }
-    return encode(at, origin, source().id(), hasOldReaders);
+    return encode(at, origin, source().id());
   }
 
   private Decision<ByteString> encode(
-      int at, DocumentOrigin origin, int id, boolean hasOldReaders) {
+      int at, DocumentOrigin origin, int id) {
     String json = request.getJson(at);
     if (isUnchangedKey(json, origin, id)) {
       return Decision.accept(origin.getStored().getKey());
@@ -104,7 +104,7 @@ public final class CopyEncoder {
     if (encoder.isRefused()) {
       return refuse(at, encoder.error().message());
     }
-    // Releases before 0.5.0 printed the id without the message.
+    // A file that was exported before 0.5.0 has the id without the message.
     boolean lacksMessage =
         origin.getSchemaId() != 0
             && origin.getMessageName().isEmpty()
@@ -118,7 +118,7 @@ public final class CopyEncoder {
             "it was decoded without the name of its message, and may be "
                 + SchemaErrors.quoted(other.get())
                 + "; name the message, or decode the record again")
-        : encoder.value().encode(at, json, hasOldReaders);
+        : encoder.value().encode(at, json);
   }
 
   private boolean reproduces(int at, DocumentOrigin origin, int id) {

@@ -135,18 +135,14 @@ public final class RecordEncoder {
     }
   }
 
-  /**
-   * Encodes the document at this position of a call.
-   *
-   * @param hasOldReaders whether brokers before 0.5.0 may check or decode the record
-   */
-  public Decision<ByteString> encode(int record, String json, boolean hasOldReaders) {
+  /** Encodes the document at this position of a call. */
+  public Decision<ByteString> encode(int record, String json) {
     try {
       ByteString payload = schema.encode(json, message);
       return Decision.accept(
           isPlain
               ? payload
-              : Frame.write(source.id(), schema.type(), framed(payload, hasOldReaders)));
+              : Frame.write(source.id(), schema.type(), framed(payload)));
     } catch (MismatchException e) {
       Mismatch mismatch = Mismatch.of(part, e, source);
       return Decision.refuse(mismatch.error(record, mismatch.text()));
@@ -157,8 +153,8 @@ public final class RecordEncoder {
    * A value takes its other form if the usual one is ambiguous. A key never does, because its bytes
    * decide its partition. For that reason, it also keeps the indexes of an old schema.
    */
-  private Framed framed(ByteString payload, boolean hasOldReaders) throws MismatchException {
-    if (hasOldReaders || (isOld && part == Part.KEY)) {
+  private Framed framed(ByteString payload) throws MismatchException {
+    if (isOld && part == Part.KEY) {
       return new Framed(payload, message, false);
     }
     List<Framed> forms = schema.framings(payload, message, isOld);

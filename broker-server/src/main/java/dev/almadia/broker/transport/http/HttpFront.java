@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -67,14 +66,14 @@ public final class HttpFront implements AutoCloseable {
   /**
    * The port serves this content.
    *
-   * @param metrics the page in Prometheus' text format; the argument asks for legacy names too
+   * @param metrics the page in Prometheus' text format
    * @param health the checks of each page below /health/, by name; they must not block
    * @param services the public services behind their interceptors; called at the first RPC
    * @param security TLS and callers
    * @param memory counts bodies and responses
    */
   public record Content(
-      Function<Boolean, String> metrics,
+      Supplier<String> metrics,
       Map<String, Map<String, BooleanSupplier>> health,
       Supplier<List<ServerServiceDefinition>> services,
       HttpSecurity security,

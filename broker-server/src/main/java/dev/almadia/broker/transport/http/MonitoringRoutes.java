@@ -26,7 +26,7 @@ final class MonitoringRoutes {
     this.scrapes = scrapes;
   }
 
-  /** The route, or null for another path. Paths match by prefix, as in version 0.1.0. */
+  /** The route, or null for another path. Paths match by prefix. */
   Routes.@Nullable Route find(Exchange exchange, OriginPolicy origins) {
     String path = exchange.request().path();
     for (var page : content.health().entrySet()) {
@@ -55,7 +55,6 @@ final class MonitoringRoutes {
   }
 
   private void metrics(Exchange exchange) {
-    boolean legacy = exchange.request().flag("legacy", true);
     String principal = exchange.caller().principal();
     if (!scrapes.tryTake(principal, 1)) {
       throw HttpFailure.of(Errors.throttled("queue of scrapes", scrapes.limit()));
@@ -66,7 +65,7 @@ final class MonitoringRoutes {
         exchange.respond(
             HttpResponseStatus.OK,
             PROMETHEUS_TEXT,
-            content.metrics().apply(legacy).getBytes(StandardCharsets.UTF_8));
+            content.metrics().get().getBytes(StandardCharsets.UTF_8));
       } catch (RuntimeException e) {
         exchange.fail(e);
       }

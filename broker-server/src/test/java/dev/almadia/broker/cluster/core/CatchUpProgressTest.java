@@ -22,36 +22,16 @@ class CatchUpProgressTest {
 
   private final CatchUpProgress progress = new CatchUpProgress(3, 2);
 
-  @Test
-  void mustReachTheCommitIndexOfThePreviousRoundAndThenStaysCaughtUp() {
-    assertThat(round(leader(THREE, 100), follower(10))).isEqualTo(State.BEHIND);
-    assertThat(round(leader(THREE, 200), follower(99))).isEqualTo(State.BEHIND);
-    assertThat(round(leader(THREE, 300), follower(199))).isEqualTo(State.BEHIND);
-    assertThat(round(leader(THREE, 400), follower(300))).isEqualTo(State.CAUGHT_UP);
-    assertThat(round(leader(THREE, 900), follower(300))).isEqualTo(State.CAUGHT_UP);
-  }
 
   @Test
-  void followsTheVerdictOfALeaderThatGivesOne() {
+  void followsTheLeadersVerdictAndThenStaysCaughtUp() {
     assertThat(round(leader(THREE, 100).addAllInSyncReplicaIds(List.of(1, 2)), follower(100)))
         .isEqualTo(State.BEHIND);
-    assertThat(round(leader(THREE, 200).addAllInSyncReplicaIds(ALL), follower(90)))
-        .isEqualTo(State.CAUGHT_UP);
+    assertThat(round(leader(THREE, 200).addAllInSyncReplicaIds(ALL), follower(90))).isEqualTo(State.CAUGHT_UP);
+assertThat(round(leader(THREE, 900), follower(90))).isEqualTo(State.CAUGHT_UP);
   }
 
-  @Test
-  void doesNotWaitForEntriesThatTheLeaderCannotCommit() {
-    assertThat(round(leader(THREE, 100).setLastIndex(120), follower(100)))
-        .isEqualTo(State.CAUGHT_UP);
-  }
 
-  @Test
-  void countsCommitsThatANewLeaderDoesNotKnowYet() {
-    var reports =
-        Map.of(1, leader(THREE, 10).build(), 2, follower(90).build(), 3, follower(10).build());
-
-    assertThat(progress.update(ALL, reports)).isEqualTo(State.BEHIND);
-  }
 
   @Test
   void stopsWaitingForALostMajorityUntilALeaderAppears() {
@@ -87,7 +67,7 @@ class CatchUpProgressTest {
       assertThat(round(leader(step, 100), successor)).isEqualTo(State.NOT_VOTING);
     }
 
-    assertThat(round(leader(GroupConfig.ofVoters(repaired), 100), successor))
+    assertThat(round(leader(GroupConfig.ofVoters(repaired), 100).addAllInSyncReplicaIds(repaired), successor))
         .isEqualTo(State.CAUGHT_UP);
   }
 

@@ -29,7 +29,6 @@ class DiskJudgeTest {
     LongSupplier syncMs = () -> 1;
     boolean hangs;
     boolean isFull;
-    boolean isOlder;
     boolean isSilent;
     boolean hasExited;
     long turnMs;
@@ -57,7 +56,7 @@ class DiskJudgeTest {
         if (!other.equals(this) && !other.isSilent && other.verdict != null) {
           heard.put(
               brokers.indexOf(other),
-              new Peer(other.isOlder ? null : other.verdict.report(), other.syncs));
+              new Peer(other.verdict.report()));
         }
       }
       Own own = new Own(needsMs < 0 ? 0 : nowMs - beganMs, lastSyncMs, syncs, isFull);
@@ -189,26 +188,7 @@ class DiskJudgeTest {
     assertNobodyMinded();
   }
 
-  @Test
-  void theSyncedRoundsOfOlderPeersAreEvidence() {
-    Model first = start(3, LIMIT_MS);
-    brokers.forEach(one -> one.isOlder = !one.equals(first));
-    first.hangs = true;
-    run(4_000);
-    assertThat(first.state()).isEqualTo(DiskState.STALLED);
-    assertThat(first.verdict.disks().values()).containsOnly(DiskState.UNKNOWN);
-    run(LIMIT_MS);
-    assertThat(first.hasExited).isTrue();
-  }
 
-  @Test
-  void olderPeersThatSyncNothingAreNoEvidence() {
-    Model first = start(3, LIMIT_MS);
-    brokers.forEach(one -> one.isOlder = !one.equals(first));
-    brokers.forEach(one -> one.hangs = true);
-    run(2 * LIMIT_MS);
-    assertNobodyMinded();
-  }
 
   @Test
   void disksThatAreAllSlowAreNotMinded() {

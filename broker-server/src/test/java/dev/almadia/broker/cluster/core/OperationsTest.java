@@ -85,11 +85,6 @@ class OperationsTest {
     assertThat(replicas()).isEqualTo(before);
   }
 
-  @Test
-  void aMoveHasNoPreconditionThatAReleasedBrokerWouldIgnore() {
-    cluster.image = Images.with(Images.upgraded(cluster.image, 1), "orders", 1, 1);
-    assertThat(orderMove().getSetTargets().getRunningOperationIdsList()).isEmpty();
-  }
 
   @Test
   void aPageBeginsBehindTheLastOperationOfThePageBefore() {

@@ -69,14 +69,13 @@ class PartitionRestoreRulesTest {
   }
 
   @Test
-  void itNeedsLevelThreeAndATopicWithTiering() {
+  void itNeedsATopicWithTiering() {
     MetadataImage image = Images.with(tiered(3, 3), "plain", 1, 1);
 
     assertThat(PartitionRestoreRules.find(image, "t", 1).value()).isEqualTo(partition(image, 1));
     assertThat(PartitionRestoreRules.find(image, "t", 2).isRefused()).isTrue();
     assertThat(PartitionRestoreRules.find(image, "plain", 0).error().message())
         .contains("never had tiering");
-    assertThat(PartitionRestoreRules.find(tiered(2, 3), "t", 0).isRefused()).isTrue();
   }
 
   @Test

@@ -98,11 +98,9 @@ class RebuildsTest {
   }
 
   @Test
-  void nothingHappensIfItIsOffOrTheLevelIsLowOrTheBrokerIsDrained() {
+  void nothingHappensIfItIsOffOrTheBrokerIsDrained() {
     form(4);
     rebuilds = leader(0);
-    assertNoRebuildWithout(4);
-    form(1, 2, "", "", "", "");
     assertNoRebuildWithout(4);
     form(4);
     var unused =

@@ -118,21 +118,6 @@ class RecoveryPlanTest {
     assertThat(first(3).loss()).contains("all its records", "[3]");
   }
 
-  @Test
-  void belowLevelThreeOnlyTheDiskIsGivenUpInACommandThatOlderBrokersKnow() {
-    image = tiered(2, 3);
-    assertThat(first(3).loss())
-        .contains("finish the upgrade", "--restore-from t")
-        .doesNotContain("delete");
-    image = plain(2, 3);
-
-    assertThat(first(3).action()).isEqualTo(RECOVER_ACTION_NONE);
-    assertThat(plan(3).hasEffect()).isTrue();
-    assertThat(plan(3).start("ann").getAllFields().keySet())
-        .allMatch(field -> field.getNumber() <= 3);
-    image = applied(plan(3));
-    assertThat(plan(3).hasEffect()).isFalse();
-  }
 
   @Test
   void aRunningBrokerKeepsItsDiskAndLosesTheFormerOne() {

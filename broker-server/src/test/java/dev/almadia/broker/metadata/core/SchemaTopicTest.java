@@ -12,7 +12,6 @@ import dev.almadia.internal.v1.Assignment;
 import dev.almadia.internal.v1.DeleteTopic;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.Compaction;
-import dev.almadia.v1.ErrorReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,11 +27,6 @@ class SchemaTopicTest {
     return MetadataImages.apply(image, image.revision() + 1, command).outcome().isRefused();
   }
 
-  @Test
-  void itNeedsLevelThree() {
-    assertThat(create(Images.upgraded(Images.formed(3), 2)).error().reason())
-        .isEqualTo(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
-  }
 
   @Test
   void itIsOneOrdinaryPartitionThatKeepsItsRowsForEver() {

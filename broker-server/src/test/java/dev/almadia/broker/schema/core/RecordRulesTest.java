@@ -51,7 +51,6 @@ class RecordRulesTest {
   private final LiveSubjects liveSubjects = new LiveSubjects();
   private final TopicConfig.Builder config = TopicConfig.newBuilder();
   private Registry registry = Registry.EMPTY;
-  private boolean hasOldReaders;
 
   private void register(String subject, SchemaType type, String text) {
     register(subject, type, text, false);
@@ -105,7 +104,7 @@ class RecordRulesTest {
   private Decision<ByteString> encode(EncodeRequest.Builder request, String json) {
     return RecordEncoder.checkNames(request.build())
         .then(ok -> RecordEncoder.of(registry, cache, request.build(), config.build()))
-        .then(encoder -> encoder.encode(4, json.replace('\'', '"'), hasOldReaders));
+        .then(encoder -> encoder.encode(4, json.replace('\'', '"')));
   }
 
   private RecordDecoder decoder() {
@@ -350,24 +349,13 @@ class RecordRulesTest {
         .isEqualTo(ByteString.fromHex("0000000001040002"));
   }
 
-  @Test
-  void olderBrokersGetTheFramesThatTheyRead() {
-    register("orders-value", SCHEMA_TYPE_PROTOBUF, TILL);
-    register("blobs", SCHEMA_TYPE_AVRO, "'bytes'");
-    hasOldReaders = true;
-
-    assertThat(encode(ofTopic().setMessageName("Event.Refund"), "{}").value())
-        .isEqualTo(ByteString.fromHex("0000000001040004"));
-    assertThat(encode(ofTopic().setSchemaId(2), "'YQ=='").value())
-        .isEqualTo(ByteString.fromHex("00000000020261"));
-  }
 
   private Decision<ByteString> copyOfFirstId(EncodeRequest.Builder request, String json) {
     request.addJson(json.replace('\'', '"')).getOriginsBuilder().addItemsBuilder().setSchemaId(1);
     return RecordEncoder.of(registry, cache, request.build(), config.build())
         .then(own ->
             new CopyEncoder(registry, cache, request.build(), config.build(), own)
-                .encode(0, false));
+                .encode(0));
   }
 
   @Test

@@ -14,6 +14,7 @@ import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
+import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.config.SecurityConfig;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
@@ -281,7 +282,7 @@ class AuthenticatorTest {
         Files.writeString(directory.resolve("keys.json"), new JWKSet(List.of(keys)).toString());
     authenticator =
         new Authenticator(
-            new SecurityConfig.Jwt(TestJwts.ISSUER, TestJwts.AUDIENCE, file.toString(), ""),
+            new SecurityConfig.Jwt(TestJwts.ISSUER, TestJwts.AUDIENCE, file.toString(), "", Setting.JWT_SCOPE.defaultValue(), Setting.JWT_GROUPS_CLAIM.defaultValue(), List.of()),
             () -> access,
             () -> barrier,
             time.runtime);

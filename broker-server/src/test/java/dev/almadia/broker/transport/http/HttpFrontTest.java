@@ -55,7 +55,7 @@ class HttpFrontTest {
   @Test
   void buildsTheApiAtItsFirstRequest() throws Exception {
     open(ROOMY, PATIENT);
-    assertThat(port.call("GET /metrics?legacy=false", "").text()).isEqualTo("legacy false");
+    assertThat(port.call("GET /metrics?legacy=false", "").text()).isEqualTo("metrics");
     assertThat(port.builds).hasValue(0);
 
     port.call(FETCH, "", JSON);

@@ -248,7 +248,7 @@ class OriginPolicyTest {
           .startsWith("HTTP/1.1 503")
           .endsWith("{\"status\":\"DOWN\",\"checks\":{\"a\":true,\"b\":false}}\n");
       assertThat(port.connect().send("GET /metrics/ HTTP/1.1\r\n\r\n").endOutput().rest())
-          .endsWith("legacy true");
+          .endsWith("metrics");
       assertThat(port.connect().send("HEAD /metrics HTTP/1.0\r\n\r\n").rest())
           .startsWith("HTTP/1.1 200")
           .endsWith("\r\n\r\n");

@@ -134,10 +134,10 @@ final class TestFront implements Closeable {
             limits);
   }
 
-  private String render(boolean legacy) {
+  private String render() {
     rendering.lock();
     try {
-      return "legacy " + legacy;
+      return "metrics";
     } finally {
       rendering.unlock();
     }

@@ -16,8 +16,6 @@ import dev.almadia.broker.metadata.core.access.CallerAcls;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.Roles;
 import dev.almadia.broker.metadata.core.access.StoredKey;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.Acl;
@@ -45,18 +43,16 @@ import java.util.stream.Stream;
 public record Administrators(Set<String> configured) {
   private static final Permission ADMINISTER = Permission.PERMISSION_CLUSTER_ADMINISTER;
 
-  /** Checks that the cluster has the feature and that the caller is an administrator. */
+  /** Checks that the caller is an administrator. */
   public Decision<Ok> checkCaller(MetadataImage image, Caller caller) {
     return checkCaller(image, caller, "");
   }
 
   /** As above, but an ACL that allows this RPC is enough. */
   public Decision<Ok> checkCaller(MetadataImage image, Caller caller, String method) {
-    return Features.check(Feature.SECURITY, image)
-        .then(ok ->
-            allows(image.access(), caller, Actions.of(ADMINISTER, method))
+    return allows(image.access(), caller, Actions.of(ADMINISTER, method))
                 ? Decision.ok()
-                : Decision.refuse(refusal(image, caller)));
+                : Decision.refuse(refusal(image, caller));
   }
 
   /** Refuses a change that could leave the cluster without an administrator. */

@@ -4,15 +4,11 @@ package dev.almadia.broker.cluster.core.access;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.Principals;
 import dev.almadia.broker.metadata.core.access.ResourceKind;
 import dev.almadia.broker.metadata.core.access.Roles;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
-import dev.almadia.broker.metadata.core.topics.LongNames;
 import dev.almadia.broker.metadata.core.topics.NamePattern;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicSchemas;
@@ -40,25 +36,7 @@ public final class BindingPlanner {
 
   private BindingPlanner() {}
 
-  /** Refuses a grant whose patterns a broker of 0.3.0 could not revoke. */
-  public static Decision<Ok> checkLevel(Binding requested, MetadataImage image) {
-    Decision<Ok> verdict =
-        requested.getSubjectPatternsCount() > 0
-            ? Features.check(Feature.SCHEMAS, image)
-            : Decision.ok();
-    for (ResourceKind kind : ResourceKind.NAMED) {
-      for (String pattern : kind.patternsOf(requested)) {
-        verdict = verdict.then(ok -> checkLevel(kind, nameOf(pattern), image));
-      }
-    }
-    return verdict;
-  }
 
-  private static Decision<Ok> checkLevel(ResourceKind kind, String name, MetadataImage image) {
-    return kind == ResourceKind.GROUP
-        ? LongNames.checkGroup(name, image)
-        : LongNames.checkPattern(name, image);
-  }
 
   private static String nameOf(String pattern) {
     return pattern.endsWith("*") ? pattern.substring(0, pattern.length() - 1) : pattern;

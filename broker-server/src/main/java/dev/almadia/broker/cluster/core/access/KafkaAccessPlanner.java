@@ -8,8 +8,6 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.access.Acls;
 import dev.almadia.broker.metadata.core.access.Passwords;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.StoredPassword;
 import dev.almadia.v1.Acl;
@@ -20,7 +18,6 @@ import dev.almadia.v1.SetPasswordRequest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -88,13 +85,10 @@ public final class KafkaAccessPlanner {
     wanted.stream()
         .filter(next -> endsOne || access.password(name, next.getMechanism()) == null)
         .forEach(change::addPutPasswords);
-    return Features.check(Feature.PASSWORDS, image)
-        .then(ok ->
-            AccessRules.checkLimit(
+    return AccessRules.checkLimit(
                 "passwords",
                 access.apply(0, change.build()).passwordCount() / Passwords.MECHANISMS.size(),
-                AccessRules.ITEMS_MAX))
-        .map(ok -> change.build());
+                AccessRules.ITEMS_MAX).map(ok -> change.build());
   }
 
   private static boolean replacesAnother(AccessImage access, StoredPassword next) {
@@ -126,24 +120,19 @@ public final class KafkaAccessPlanner {
 
   public static Decision<ChangeAccess> changeAcls(MetadataImage image, ChangeAclsRequest request) {
     Decision<Ok> verdict =
-        Features.check(Feature.ACLS, image)
-            .then(ok ->
-                AccessRules.checkLimit(
+        AccessRules.checkLimit(
                     "ACLs in a request",
                     request.getAddedCount() + request.getRemovedCount(),
-                    ACLS_OF_REQUEST_MAX));
+                    ACLS_OF_REQUEST_MAX);
     for (Acl acl : request.getAddedList()) {
-      verdict = verdict.then(ok -> checkAcl(image, acl));
+      verdict = verdict.then(ok -> checkAcl(acl));
     }
     return verdict.then(ok -> withinLimits(image, request));
   }
 
-  /** Validates an ACL, and checks that every broker would enforce it. */
-  public static Decision<Ok> checkAcl(MetadataImage image, Acl acl) {
-    return AccessRules.checkKnownFields("acl", acl)
-        .then(ok -> Acls.check(acl))
-        .then(ok ->
-            Acls.oldFormOf(acl) == null ? Features.check(Feature.FULL_ACLS, image) : Decision.ok());
+  /** Validates an ACL. One with unknown fields is refused, because they could narrow it. */
+  public static Decision<Ok> checkAcl(Acl acl) {
+    return AccessRules.checkKnownFields("acl", acl).then(ok -> Acls.check(acl));
   }
 
   /** The host * and no host name the same ACL. The form that was stored first stays. */
@@ -168,12 +157,7 @@ public final class KafkaAccessPlanner {
       }
     }
     for (Acl acl : request.getAddedList()) {
-      Acl stored =
-          Features.isUsed(Feature.FULL_ACLS, image)
-              ? acl
-              : Objects.requireNonNull(Acls.oldFormOf(acl));
-      if (heldBy.apply(acl).putIfAbsent(Acls.keyOf(acl), stored) == null) {
-        change.addPutAcls(stored);
+      if (heldBy.apply(acl).putIfAbsent(Acls.keyOf(acl), acl) == null) { change.addPutAcls(acl);
       }
     }
     return AccessRules.checkLimit(

@@ -4,8 +4,6 @@ package dev.almadia.broker.cluster.core.health;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicCompaction;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.codec.text.ShellWords;
@@ -106,14 +104,13 @@ public final class AdvisoryRules {
   }
 
   /**
-   * Names the topics that report {@code cleanup.policy=compact} and keep all their records, once
-   * the cluster can compact them.
+   * Names the topics that report {@code cleanup.policy=compact} and keep all their records.
    */
   public static List<Finding> ofUncompactedTopics(MetadataImage image) {
     FindingList found = new FindingList();
     for (TopicImage topic : image.topics().values()) {
       if (TopicCompaction.isOnlyLabelled(topic.config(), topic.labels())
-          && Features.isUsed(Feature.SEGMENTS, image)) {
+) {
         found.add(
             Severity.SEVERITY_UNSPECIFIED,
             "COMPACTION_OFF",

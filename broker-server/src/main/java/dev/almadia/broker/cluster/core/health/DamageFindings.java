@@ -3,8 +3,6 @@ package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.repair.DamageTexts;
 import dev.almadia.internal.v1.ReplicaReport;
 import dev.almadia.v1.DamagedRange;
@@ -52,7 +50,7 @@ public final class DamageFindings {
         .setHint(
             report.getDamageList().isEmpty() || report.getHeld()
                 ? RepairHints.ofPartition(placed, report, replicas)
-                : RepairHints.ofEntries(image, placed)
+                : RepairHints.ofEntries( placed)
                     + (report.getProblem().isEmpty() || replicas.size() == 1
                         ? ""
                         : "; if the partition stays without a leader: "
@@ -71,7 +69,7 @@ public final class DamageFindings {
             report.getProblem().isEmpty()
                 ? RepairHints.ofMetadataEntries(isAlone)
                 : RepairHints.ofMetadata(
-                    brokerId, isAlone, !Features.isUsed(Feature.METADATA_REBUILDS, image)))
+                    brokerId, isAlone))
         .build();
   }
 

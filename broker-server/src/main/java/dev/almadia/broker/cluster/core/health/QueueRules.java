@@ -140,7 +140,6 @@ public final class QueueRules {
     }
   }
 
-  /** A leader of 0.3.0 leaves all these figures at 0. */
   private static void checkWork(FindingList found, QueueGroup group, QueueInfo queue) {
     String resource = resourceOf(group.getGroup(), queue.getTopic());
     String name = nameOf(group.getGroup(), queue);

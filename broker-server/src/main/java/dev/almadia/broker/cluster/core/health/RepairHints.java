@@ -3,8 +3,6 @@ package dev.almadia.broker.cluster.core.health;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.Obstacle;
 import dev.almadia.internal.v1.ReplicaReport;
@@ -89,14 +87,10 @@ public final class RepairHints {
    * The way out for a damaged replica of the metadata.
    *
    * @param isAlone whether the cluster has no other broker
-   * @param needsUpgrade whether the cluster's feature level is known to be too low for a rebuild
    */
-  public static String ofMetadata(int brokerId, boolean isAlone, boolean needsUpgrade) {
+  public static String ofMetadata(int brokerId, boolean isAlone) {
     if (isAlone) {
       return "no other broker has a copy; stop it, and run: " + repair("DIR");
-    }
-    if (needsUpgrade) {
-      return "it is rebuilt once the upgrade is finished: almadia cluster upgrade finish";
     }
     return "it is rebuilt once the other voters have a majority without it, so start them; if they cannot have one: "
         + recover(brokerId);
@@ -112,14 +106,11 @@ public final class RepairHints {
   }
 
   /** The steps for unreadable entries, the least destructive one first. */
-  static String ofEntries(MetadataImage image, PartitionOfTopic placed) {
+  static String ofEntries( PartitionOfTopic placed) {
     return WAIT
         + (placed.partition().present().size() > 1
             ? "; start the brokers of the other replicas, which may have copies"
             : "")
-        + (Features.isUsed(Feature.LOST_BATCHES, image)
-            ? ""
-            : "; if it stays, finish the upgrade: almadia cluster upgrade finish")
         + "; if no replica can read these records: "
         + giveUp(placed);
   }

@@ -136,16 +136,7 @@ public final class Acls {
         acl.getDeny() ? "deny" : "allow");
   }
 
-  /** The ACL in the form that 0.3.0 stores; null if it has none, and so needs feature level 3. */
-  public static @Nullable Acl oldFormOf(Acl acl) {
-    Acl old = hostOf(acl).equals(ANY) ? acl.toBuilder().clearHost().build() : acl;
-    return OldAcls.includes(old) ? old : null;
-  }
 
-  /** Whether brokers of 0.3.0 give this stored ACL the same meaning. */
-  public static boolean isOld(Acl acl) {
-    return OldAcls.includes(acl);
-  }
 
   public static Decision<Ok> check(Acl acl) {
     String name = acl.getResourceName();

@@ -134,8 +134,7 @@ public final class TopicCommands {
         .getConfigBuilder()
         .setCompaction(Compaction.COMPACTION_ON)
         .setMaxBatchBytes(TopicConfigs.MAX_BATCH_BYTES_MAX);
-    return Features.check(Feature.SCHEMAS, image)
-        .then(ok -> createInternal(image, topic.build(), isReachable, nowMs))
+    return createInternal(image, topic.build(), isReachable, nowMs)
         .map(create -> create.toBuilder().setCreateSchemaTopic(create.getCreateTopic()).build());
   }
 
@@ -162,7 +161,7 @@ public final class TopicCommands {
         goal == 0 ? topic.getReplicationFactor() : Math.min(goal, NewReplicas.factorMax(image));
     int unmet = goal > factor && Features.isUsed(Feature.REPLICATION_GOALS, image) ? goal : 0;
     return NewReplicas.assign(image, topic.getPartitions(), factor, isReachable)
-        .map(placed -> command(image, topic, placed, unmet, nowMs));
+        .map(placed -> command(topic, placed, unmet, nowMs));
   }
 
   private static int goalOf(Topic topic, MetadataImage image) {
@@ -189,11 +188,11 @@ public final class TopicCommands {
             ? request.getAssignments(0).getBrokerIdsCount()
             : topic.getReplicationFactor();
     return ManualAssignments.check(image, request.getAssignmentsList(), factor, isReachable)
-        .map(assignments -> command(image, topic, assignments, 0, nowMs));
+        .map(assignments -> command(topic, assignments, 0, nowMs));
   }
 
   private static MetadataCommand command(
-      MetadataImage image, Topic topic, List<Assignment> assignments, int goal, long nowMs) {
+      Topic topic, List<Assignment> assignments, int goal, long nowMs) {
     Topic.Builder complete =
         Topic.newBuilder()
             .setTopic(topic.getTopic())
@@ -203,9 +202,9 @@ public final class TopicCommands {
             .setConfig(
                 TopicConfigs.withDefaults(
                     TopicConfigs.withRecordLimit(
-                        TopicTiering.ofNewTopic(topic.getConfig()), image)))
+                        TopicTiering.ofNewTopic(topic.getConfig()))))
             .putAllLabels(topic.getLabelsMap());
-    if (topic.hasSources() && Features.isUsed(Feature.TOPIC_DEFAULTS, image)) {
+    if (topic.hasSources()) {
       complete.setSources(TopicSources.of(complete.setSources(topic.getSources()).build()));
     }
     return MetadataCommand.newBuilder()
@@ -217,7 +216,7 @@ public final class TopicCommands {
   private static Decision<Ok> check(MetadataImage image, Topic topic, int partitionsMax) {
     Decision<Ok> nameCheck =
         TopicNames.check("topic.topic", topic.getTopic())
-            .then(ok -> LongNames.checkTopic(topic.getTopic(), image));
+;
     if (nameCheck.isRefused()) {
       return nameCheck;
     }
@@ -237,8 +236,8 @@ public final class TopicCommands {
               "must be at least 1, or 0 for the default"));
     }
     Decision<Ok> values =
-        TopicConfigs.check(topic.getConfig(), image)
-            .then(ok -> TopicLabels.check(topic.getLabelsMap(), image));
+        TopicConfigs.check(topic.getConfig())
+            .then(ok -> TopicLabels.check(topic.getLabelsMap()));
     if (values.isRefused()) {
       return values;
     }
@@ -287,11 +286,11 @@ public final class TopicCommands {
     boolean setsBatchLimit =
         paths.contains("config.max_batch_bytes")
             || merged.getMaxBatchBytes() != topic.config().getMaxBatchBytes();
-    TopicConfig config = setsBatchLimit ? TopicConfigs.withRecordLimit(merged, image) : merged;
+    TopicConfig config = setsBatchLimit ? TopicConfigs.withRecordLimit(merged) : merged;
     Map<String, String> labels =
         TopicCompaction.labelsAfter(topic.config(), config, resolved.getLabelsMap());
     Decision<Ok> values =
-        TopicConfigs.check(config, image).then(ok -> TopicLabels.check(labels, image));
+        TopicConfigs.check(config).then(ok -> TopicLabels.check(labels));
     if (values.isRefused()) {
       return Decision.refuse(values.error());
     }

@@ -5,10 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.v1.Compaction;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.TopicConfig;
@@ -125,14 +122,6 @@ public final class TopicCompaction {
     return kept;
   }
 
-  static Decision<Ok> checkLevel(TopicConfig config, MetadataImage image) {
-    boolean isUsed =
-        isOn(config)
-            || config.hasCompactionMinAgeMs()
-            || config.getCompactionMaxAgeMs() != 0
-            || config.hasCompactionDeletesMs();
-    return isUsed ? Features.check(Feature.SEGMENTS, image) : Decision.ok();
-  }
 
   /**
    * Whether the topic's tombstones never expire. After partitions were added, a key's former

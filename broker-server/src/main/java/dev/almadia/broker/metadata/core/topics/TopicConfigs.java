@@ -8,9 +8,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.v1.Durability;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.TopicCompression;
@@ -26,8 +23,6 @@ public final class TopicConfigs {
   /** Maximum of max.batch.bytes. */
   public static final long MAX_BATCH_BYTES_MAX = 10 << 20;
 
-  /** The maximum while brokers of feature level 1 may be in the cluster. */
-  private static final long LEVEL_1_BATCH_BYTES_MAX = 3 << 20;
 
   /** Every topic takes records of this size, if its batches can hold them. */
   public static final int RECORD_BYTES_DEFAULT = 1 << 20;
@@ -89,12 +84,6 @@ public final class TopicConfigs {
     return filled.build();
   }
 
-  /** The maximum of max.batch.bytes at the cluster's feature level. */
-  public static long batchBytesMax(MetadataImage image) {
-    return Features.isUsed(Feature.LARGE_BATCHES, image)
-        ? MAX_BATCH_BYTES_MAX
-        : LEVEL_1_BATCH_BYTES_MAX;
-  }
 
   /** The largest record of a topic. */
   public static int recordBytesMax(TopicConfig config) {
@@ -105,25 +94,11 @@ public final class TopicConfigs {
    * Lets a record be as large as a batch. Only a request that sets max.batch.bytes does that, so
    * older topics keep their limit.
    */
-  static TopicConfig withRecordLimit(TopicConfig config, MetadataImage image) {
+  static TopicConfig withRecordLimit(TopicConfig config) {
     long batchBytes = config.getMaxBatchBytes();
-    boolean isLarge =
-        batchBytes > RECORD_BYTES_DEFAULT && Features.isUsed(Feature.LARGE_BATCHES, image);
-    return config.toBuilder().setMaxRecordBytes(isLarge ? batchBytes : 0).build();
+    return config.toBuilder().setMaxRecordBytes(batchBytes > RECORD_BYTES_DEFAULT ? batchBytes : 0).build();
   }
 
-  /** Validates a topic's settings, also against the cluster's feature level. */
-  static Decision<Ok> check(TopicConfig config, MetadataImage image) {
-    return check(config)
-        .then(ok -> TopicCompaction.checkLevel(config, image))
-        .then(ok -> TopicTiering.checkLevel(config, image))
-        .then(ok -> TopicSchemas.checkLevel(config, image))
-        .then(ok -> LongNames.checkGroup(config.getRetentionGroup(), image))
-        .then(ok ->
-            config.getMaxBatchBytes() > LEVEL_1_BATCH_BYTES_MAX
-                ? Features.check(Feature.LARGE_BATCHES, image)
-                : Decision.ok());
-  }
 
   /**
    * Applies an update to settings that released clients do not know. The path {@code config} leaves

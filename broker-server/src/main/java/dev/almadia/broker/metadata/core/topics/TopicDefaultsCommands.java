@@ -6,8 +6,6 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.TopicErrors;
 import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.TopicDefaults;
 import dev.almadia.v1.UpdateTopicDefaultsRequest;
@@ -59,10 +57,9 @@ public final class TopicDefaultsCommands {
     if (!request.getEtag().isEmpty() && !request.getEtag().equals(old.getEtag())) {
       return Decision.refuse(TopicErrors.defaultsChanged(old.getEtag()));
     }
-    return Features.check(Feature.TOPIC_DEFAULTS, image)
-        .then(ok -> TopicConfigs.checkKnownSettings(request.getDefaults().getConfig()))
+    return TopicConfigs.checkKnownSettings(request.getDefaults().getConfig())
         .map(ok -> merged(old, request.getDefaults(), paths))
-        .then(merged -> check(merged, image, partitionsMax).map(ok -> merged))
+        .then(merged -> check(merged, partitionsMax).map(ok -> merged))
         .map(merged ->
             MetadataCommand.newBuilder().setTimeMs(nowMs).setSetTopicDefaults(merged).build());
   }
@@ -90,7 +87,7 @@ public final class TopicDefaultsCommands {
   }
 
   private static Decision<Ok> check(
-      TopicDefaults defaults, MetadataImage image, int partitionsMax) {
+      TopicDefaults defaults, int partitionsMax) {
     Map<String, String> labels = new TreeMap<>();
     defaults
         .getKafkaConfigsMap()
@@ -101,8 +98,8 @@ public final class TopicDefaultsCommands {
             Math.min(partitionsMax, TopicCommands.TOPIC_PARTITIONS_MAX))
         .then(ok ->
             checkCount(REPLICATION_FACTOR, defaults.getReplicationFactor(), REPLICATION_FACTOR_MAX))
-        .then(ok -> TopicConfigs.check(defaults.getConfig(), image))
-        .then(ok -> TopicLabels.check(labels, image));
+        .then(ok -> TopicConfigs.check(defaults.getConfig()))
+        .then(ok -> TopicLabels.check(labels));
   }
 
   private static Decision<Ok> checkCount(String field, int count, int max) {

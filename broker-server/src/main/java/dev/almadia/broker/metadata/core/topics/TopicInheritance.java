@@ -3,8 +3,6 @@ package dev.almadia.broker.metadata.core.topics;
 
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.SettingSources;
 import dev.almadia.v1.Tiering;
@@ -45,19 +43,16 @@ public final class TopicInheritance {
 
   /** Fills the cluster's defaults into the request for a user's new topic. */
   public static CreateTopicRequest ofNew(CreateTopicRequest request, MetadataImage image) {
-    return ofNew(request, image, image.topicDefaults());
+    return ofNew(request, image.topicDefaults());
   }
 
   /** As {@link #ofNew}, with only those defaults that no mirror copies. */
   public static CreateTopicRequest ofMirrored(CreateTopicRequest request, MetadataImage image) {
-    return ofNew(request, image, notCopied(image.topicDefaults()));
+    return ofNew(request, notCopied(image.topicDefaults()));
   }
 
   private static CreateTopicRequest ofNew(
-      CreateTopicRequest request, MetadataImage image, TopicDefaults defaults) {
-    if (!Features.isUsed(Feature.TOPIC_DEFAULTS, image)) {
-      return request;
-    }
+      CreateTopicRequest request, TopicDefaults defaults) {
     SettingSources asked = request.getSources();
     var next =
         new TopicInheritance(
@@ -122,9 +117,6 @@ public final class TopicInheritance {
    */
   static Topic ofChange(
       TopicImage old, Topic merged, UpdateTopicRequest request, MetadataImage image) {
-    if (!Features.isUsed(Feature.TOPIC_DEFAULTS, image)) {
-      return merged;
-    }
     Topic before = Topics.toProto(old);
     TopicDefaults defaults = image.topicDefaults();
     var next =

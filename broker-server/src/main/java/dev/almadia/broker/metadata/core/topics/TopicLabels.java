@@ -5,17 +5,11 @@ import com.google.common.collect.Maps;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/**
- * Limits of a topic's labels. From feature level 3 on, those that hold Kafka's configs have limits
- * of their own. An earlier broker would refuse every change of a topic that exceeds the others.
- */
+/** Limits of a topic's labels. Those that hold Kafka's configs have limits of their own. */
 public final class TopicLabels {
   public static final int LABELS_MAX = 32;
   public static final String KAFKA_PREFIX = "kafka.";
@@ -41,34 +35,25 @@ public final class TopicLabels {
     return !key.equals(TopicImage.AWAITS_OFFSETS);
   }
 
-  static Decision<Ok> check(Map<String, String> all, MetadataImage image) {
-    return check(Maps.filterKeys(all, key -> !isSetting(key)), 1, VALUE_CHARS_MAX, "")
-        .then(ok -> checkSettings(Maps.filterKeys(all, TopicLabels::isSetting), image));
+  static Decision<Ok> check(Map<String, String> all) {
+    return check(Maps.filterKeys(all, key -> !isSetting(key)), 1, VALUE_CHARS_MAX)
+        .then(ok -> checkSettings(Maps.filterKeys(all, TopicLabels::isSetting)));
   }
 
-  private static Decision<Ok> checkSettings(Map<String, String> labels, MetadataImage image) {
-    if (!Features.isUsed(Feature.LONG_CONFIGS, image)) {
-      boolean hasConfigs = labels.keySet().stream().anyMatch(key -> key.startsWith(KAFKA_PREFIX));
-      return check(
-          labels,
-          LABELS_MAX,
-          VALUE_CHARS_MAX,
-          hasConfigs ? "; for Kafka's configs, finish the upgrade to feature level 3" : "");
-    }
+  private static Decision<Ok> checkSettings(Map<String, String> labels) {
     Map<String, String> configs = Maps.filterKeys(labels, key -> key.startsWith(KAFKA_PREFIX));
     return check(
             Maps.filterKeys(labels, key -> !key.startsWith(KAFKA_PREFIX)),
             LABELS_MAX,
-            VALUE_CHARS_MAX,
-            "")
-        .then(ok -> check(configs, KAFKA_LABELS_MAX, KAFKA_VALUE_CHARS_MAX, ""))
+            VALUE_CHARS_MAX)
+        .then(ok -> check(configs, KAFKA_LABELS_MAX, KAFKA_VALUE_CHARS_MAX))
         .then(ok -> checkBytes(configs));
   }
 
   private static Decision<Ok> check(
-      Map<String, String> labels, int labelsMax, int valueCharsMax, String advice) {
+      Map<String, String> labels, int labelsMax, int valueCharsMax) {
     if (labels.size() > labelsMax) {
-      return refuse(labels.size() + " labels", "must be at most " + labelsMax + advice);
+      return refuse(labels.size() + " labels", "must be at most " + labelsMax);
     }
     for (Map.Entry<String, String> label : labels.entrySet()) {
       String key = label.getKey();
@@ -82,7 +67,7 @@ public final class TopicLabels {
             "a value must be at most "
                 + valueCharsMax
                 + " characters without control characters"
-                + (hasControl(value) ? "" : advice));
+);
       }
     }
     return Decision.ok();

@@ -18,7 +18,7 @@ public final class TopicNames {
   /** Stands for a topic that the caller may not describe. No topic has this name. */
   public static final String HIDDEN = "(hidden)";
 
-  /** Longest name, in characters; as in Kafka. See {@link LongNames} for older clusters. */
+  /** Longest name, in characters; as in Kafka. */
   public static final int CHARS_MAX = 249;
 
   /** Longest name of an API key, and longest id of a producer of gRPC's transactions. */

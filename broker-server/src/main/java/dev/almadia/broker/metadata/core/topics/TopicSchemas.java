@@ -4,9 +4,6 @@ package dev.almadia.broker.metadata.core.topics;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.v1.SchemaCheck;
 import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicConfig;
@@ -74,16 +71,7 @@ public final class TopicSchemas {
     }
   }
 
-  /** Whether any of these settings is set. */
-  public static boolean isUsed(TopicConfig config) {
-    return isChecked(config)
-        || !config.getSchemaValueSubject().isEmpty()
-        || !config.getSchemaKeySubject().isEmpty();
-  }
 
-  static Decision<Ok> checkLevel(TopicConfig config, MetadataImage image) {
-    return isUsed(config) ? Features.check(Feature.SCHEMAS, image) : Decision.ok();
-  }
 
   static Decision<Ok> check(TopicConfig config) {
     return check("value", config.getSchemaValueValue(), config.getSchemaValueSubject())

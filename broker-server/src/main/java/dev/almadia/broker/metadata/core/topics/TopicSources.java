@@ -4,10 +4,7 @@ package dev.almadia.broker.metadata.core.topics;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.v1.SettingSources;
 import dev.almadia.v1.Topic;
 import java.util.List;
@@ -50,10 +47,9 @@ public final class TopicSources {
   }
 
   /** A topic as GetTopic shows it, which is with sources even if it has recorded none. */
-  public static Topic described(TopicImage image, MetadataImage metadata) {
+  public static Topic described(TopicImage image) {
     Topic topic = Topics.toProto(image);
-    return topic.hasSources() || !Features.isUsed(Feature.TOPIC_DEFAULTS, metadata)
-        ? topic
+    return topic.hasSources()        ? topic
         : topic.toBuilder().setSources(of(topic)).build();
   }
 

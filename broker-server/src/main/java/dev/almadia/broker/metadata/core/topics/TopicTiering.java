@@ -4,9 +4,6 @@ package dev.almadia.broker.metadata.core.topics;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
-import dev.almadia.broker.metadata.core.MetadataImage;
-import dev.almadia.broker.metadata.core.features.Feature;
-import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.PartitionSource;
 import dev.almadia.v1.RestoreSource;
@@ -123,14 +120,6 @@ public final class TopicTiering {
     }
   }
 
-  static Decision<Ok> checkLevel(TopicConfig config, MetadataImage image) {
-    boolean isUsed =
-        isOn(config)
-            || config.getTieringLagMs() != 0
-            || config.getLocalRetentionTimeMs() != 0
-            || config.getLocalRetentionBytes() != 0;
-    return isUsed ? Features.check(Feature.OBJECT_STORE, image) : Decision.ok();
-  }
 
   static Decision<Ok> check(TopicConfig config) {
     long lagMs = config.getTieringLagMs();

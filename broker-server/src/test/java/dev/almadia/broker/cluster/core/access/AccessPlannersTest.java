@@ -74,12 +74,8 @@ class AccessPlannersTest {
   }
 
   @Test
-  void subjectPatternsNeedLevel3AndAreRevokedAsOthersAre() {
+  void subjectPatternsAreRevokedAsOthersAre() {
     Binding.Builder subjects = binding(ACCESS_ROLE_WRITER).addSubjectPatterns("common/*");
-    assertThat(
-            BindingPlanner.checkLevel(subjects.build(), Images.upgraded(Images.formed(1), 2))
-                .isRefused())
-        .isTrue();
     commit(grant(subjects));
     commit(grant(binding(ACCESS_ROLE_WRITER, "a")));
     commit(revoke(binding(ACCESS_ROLE_WRITER, "a")));
@@ -276,8 +272,6 @@ class AccessPlannersTest {
         assertThat(List.of(key, root, member))
             .filteredOn(caller -> ADMINS.checkNoLockout(access(), caller, change).isRefused())
             .containsExactly(victim));
-    assertThat(causeOf(ADMINS.checkCaller(Images.formed(3), root)))
-        .isEqualTo("FEATURE_NOT_ENABLED");
   }
 
   @Test

@@ -20,7 +20,6 @@ import dev.almadia.broker.server.gate.Protos;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.v1.Acl;
 import dev.almadia.v1.ChangeAclsRequest;
-import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.ExplainAccessRequest;
 import dev.almadia.v1.Permission;
 import java.util.ArrayList;
@@ -87,24 +86,6 @@ class AclRulesTest {
     return may(caller, PERMISSION_TOPIC_READ, "", topic);
   }
 
-  @Test
-  void whatAnOlderBrokerWouldMisreadWaitsForLevelThree() {
-    image = Images.upgraded(Images.secured(1), 2);
-
-    assertThat(
-            Stream.of(
-                "deny User:ann READ TOPIC t *",
-                "allow User:ann READ TOPIC t 10.0.0.7",
-                "allow User:* READ TOPIC t *",
-                "allow User:CN=ann,O=Shop READ TOPIC t *",
-                "allow User:ann WRITE GROUP g *",
-                "allow User:ann READ GROUP g* *",
-                "allow User:ann ALTER" + CLUSTER))
-        .map(text -> plan(text).error().reason())
-        .containsOnly(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
-    assertThat(plan("allow User:ann READ TOPIC t *").value().getPutAclsList())
-        .containsExactly(acl("allow User:ann READ TOPIC t"));
-  }
 
   @Test
   void anAclOfAnOlderVersionKeepsItsWiderMeaning() {

@@ -13,10 +13,8 @@ import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.Binding;
 import dev.almadia.v1.CreateTopicRequest;
-import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Topic;
 import java.util.List;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 class LongNamesTest {
@@ -32,18 +30,10 @@ class LongNamesTest {
     return Topic.newBuilder().setTopic("t".repeat(chars));
   }
 
-  private void assertNeedsLevel3(Function<MetadataImage, Decision<?>> check) {
-    assertThat(check.apply(before).error().reason())
-        .isEqualTo(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
-    assertThat(check.apply(before).error().message()).contains("feature level 3", "long-names");
-    assertThat(check.apply(after).isRefused()).isFalse();
-  }
 
   @Test
-  void aTopicNameHas200CharactersBeforeLevel3And249FromThen() {
-    assertThat(create(before, topic(200)).isRefused()).isFalse();
-    assertNeedsLevel3(image -> create(image, topic(201)));
-    assertNeedsLevel3(image -> create(image, topic(249)));
+  void aTopicNameHasAtMost249Characters() {
+    assertThat(create(after, topic(249)).isRefused()).isFalse();
     assertThat(create(after, topic(250)).error().message()).contains("1 to 249 characters");
   }
 
@@ -60,38 +50,20 @@ class LongNamesTest {
   void idsCountInBytes() {
     String longest = "\u00e4".repeat(512);
 
-    assertThat(LongNames.checkGroup("g".repeat(255), before).isRefused()).isFalse();
-    assertNeedsLevel3(image -> LongNames.checkGroup("\u00e4".repeat(128), image));
-    assertNeedsLevel3(image -> LongNames.checkTransactionalId(longest, image));
     assertThat(GroupNames.isValid(longest)).isTrue();
     assertThat(GroupNames.isValid(longest + "g")).isFalse();
   }
 
-  @Test
-  void aRetentionGroupFollowsTheLevel() {
-    Topic.Builder topic = topic(1);
-    topic
-        .getConfigBuilder()
-        .setRetentionGroup("g".repeat(1_024))
-        .setRetentionGroupMaxBytes(1 << 30);
-
-    assertNeedsLevel3(image -> create(image, topic));
-  }
 
   @Test
-  void rolesCanNameWhatIsLongFromLevel3() {
+  void rolesCanNameWhatIsLong() {
     var owner = Binding.newBuilder().setPrincipal("cn:app").setRole(AccessRole.ACCESS_ROLE_OWNER);
     for (Binding binding :
         List.of(
             owner.clone().addTopicPatterns("t".repeat(249)).build(),
             owner.clone().addGroupPatterns("g".repeat(1_024)).build(),
             owner.clone().addProducerPatterns("p".repeat(1_024) + "*").build())) {
-      assertNeedsLevel3(image ->
-          BindingPlanner.grant(image.access(), binding)
-              .then(change -> BindingPlanner.checkLevel(binding, image)));
-    }
-    Binding released = owner.addTopicPatterns("t".repeat(200) + "*").build();
-    assertThat(BindingPlanner.checkLevel(released, before).isRefused()).isFalse();
+      assertThat(BindingPlanner.grant(after.access(), binding).isRefused()).isFalse(); }
   }
 
   @Test

@@ -77,7 +77,7 @@ class TopicInheritanceTest {
   }
 
   private Topic topic() {
-    return TopicSources.described(TopicQueries.topic(image, "t").value(), image);
+    return TopicSources.described(TopicQueries.topic(image, "t").value());
   }
 
   @Test
@@ -246,14 +246,12 @@ class TopicInheritanceTest {
   }
 
   @Test
-  void nothingIsStoredBeforeTheUpgradeAndOlderTopicsKeepTheirValues() {
-    image = Images.upgraded(Images.formed(3), 4);
-    assertThat(create("retention_records: 5").hasSources()).isFalse();
-    assertThat(update("", RETENTION + " sources {own: 'durability'}").hasSources()).isFalse();
-    assertThat(planDefaults(MINUTE, "").error().reason())
-        .isEqualTo(ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED);
+  void aTopicWithoutStoredSourcesKeepsItsValues() {
+    var request = CreateTopicRequest.newBuilder();
+    request.getTopicBuilder().setTopic("t").setPartitions(1).getConfigBuilder().setRetentionRecords(5);
+    image = Images.apply(image, TopicCommands.create(image, request.build(), Images.limits(10), 1).value());
+    assertThat(image.topic("t").sources()).isNull();
 
-    image = Images.upgraded(image, 5);
     defaults(MINUTE);
 
     assertThat(topic().getSources().getOwnList())

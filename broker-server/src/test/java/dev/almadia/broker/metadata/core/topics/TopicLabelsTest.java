@@ -3,16 +3,12 @@ package dev.almadia.broker.metadata.core.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.almadia.broker.core.Images;
-import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class TopicLabelsTest {
-  private final MetadataImage released = Images.upgraded(Images.brokers(1), 2);
-  private final MetadataImage upgraded = Images.upgraded(Images.brokers(1), 3);
 
   private static Map<String, String> labels(String prefix, int count, int chars) {
     Map<String, String> labels = new HashMap<>();
@@ -22,18 +18,10 @@ class TopicLabelsTest {
     return labels;
   }
 
-  private boolean isRefused(Map<String, String> labels) {
-    return TopicLabels.check(labels, upgraded).isRefused();
+  private static boolean isRefused(Map<String, String> labels) {
+    return TopicLabels.check(labels).isRefused();
   }
 
-  @Test
-  void manyOrLongConfigsWaitForTheUpgrade() {
-    assertThat(TopicLabels.check(labels("kafka.", 32, 255), released).isRefused()).isFalse();
-    assertThat(TopicLabels.check(labels("kafka.", 33, 1), released).error().message())
-        .contains("finish the upgrade");
-    assertThat(TopicLabels.check(labels("kafka.", 1, 256), released).error().message())
-        .contains("finish the upgrade");
-  }
 
   @Test
   void configsAreBoundedAndLeaveRoomForOtherLabels() {
@@ -53,7 +41,6 @@ class TopicLabelsTest {
     full.put(TopicImage.AWAITS_OFFSETS, "lost");
 
     assertThat(isRefused(full)).isFalse();
-    assertThat(TopicLabels.check(full, released).isRefused()).isFalse();
     assertThat(isRefused(labels(TopicImage.AWAITS_OFFSETS, 33, 1))).isTrue();
     assertThat(isRefused(Map.of(TopicImage.AWAITS_OFFSETS, "v".repeat(256)))).isTrue();
   }
