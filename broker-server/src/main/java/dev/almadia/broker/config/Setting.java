@@ -168,7 +168,7 @@ public enum Setting {
   MAX_BATCH_BYTES(
       "max-batch-bytes",
       "10MiB",
-      "largest batch that a topic may allow; at most 3MiB below feature level 2"),
+      "largest batch that a topic may allow"),
   MAX_PRODUCERS_PER_PARTITION(
       "max-producers-per-partition", "100000", "named producers that each partition remembers"),
   MAX_RECORD_IDS_PER_PARTITION(
@@ -263,7 +263,7 @@ public enum Setting {
 
   /**
    * A key within this edit distance of a setting counts as a typo. A new setting must differ by
-   * more from all others; otherwise versions up to 0.6.0 refuse to start with it.
+   * more from all others; otherwise 0.6.0 refuses to start with it after a roll-back.
    */
   static final int TYPO_CHARS = 2;
 
