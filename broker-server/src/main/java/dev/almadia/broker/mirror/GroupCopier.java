@@ -3,6 +3,8 @@ package dev.almadia.broker.mirror;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import java.util.stream.Stream;
+import java.util.Optional;
 import dev.almadia.broker.coordinator.core.CopiedOffsets;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
@@ -31,7 +33,6 @@ import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorGap;
 import dev.almadia.v1.MirrorGapKind;
 import dev.almadia.v1.MirrorTopic;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +89,27 @@ final class GroupCopier implements Copier {
     return TimeUnit.NANOSECONDS.toMillis(context.broker().nanoTime());
   }
 
+  /**
+   * The groups of one round.
+   *
+   * @param listed the source's listing
+   * @param sides the groups that were read on both sides
+   * @param failures the groups that could not be read
+   */
+  private record Groups(SourceGroups listed, Map<String, GroupSides> sides, Map<String, BrokerError> failures) {}
+
+  private static List<MirrorGap> behind(String why) {
+    return List.of(MirrorCode.GROUPS_NOT_COPIED.gap(MirrorGapKind.MIRROR_GAP_KIND_BEHIND, "", why));
+  }
+
+  private static List<MirrorGap> concat(List<MirrorGap> first, List<MirrorGap> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  private static List<OffsetToCommit> offsetsOf(SourceGroups listed, String group) {
+    return listed.offsets().getOrDefault(group, List.of());
+  }
+
   /** The calls of one round. */
   private final class Run {
     private final Mirror mirror;
@@ -103,11 +125,6 @@ final class GroupCopier implements Copier {
             .setRound(roundNumbers.getAsLong())
             .setMetadataRevision(context.image().revision())
             .build();
-    private final Map<String, GroupSides> sides = new TreeMap<>();
-    private final Map<String, BrokerError> failures = new TreeMap<>();
-    private final List<MirrorGap> gaps = new ArrayList<>();
-    private SourceGroups listed = new SourceGroups(new TreeMap<>(), "");
-    private MirrorSource.Kind kind = MirrorSource.Kind.KAFKA;
 
     Run(Mirror mirror, List<TopicImage> topics) {
       this.mirror = mirror;
@@ -120,23 +137,32 @@ final class GroupCopier implements Copier {
     }
 
     CompletableFuture<Compared> start(List<TopicImage> all) {
-      return context
-          .await(source.kind())
-          .thenAccept(found -> kind = found)
-          .thenCompose(done ->
-              kind == MirrorSource.Kind.ALMADIA && !adoptedMs.isEmpty()
-                  ? notes.copy(mirror, all)
-                  : CompletableFuture.completedFuture(List.<MirrorGap>of()))
-          .thenAccept(gaps::addAll)
-          .thenCompose(done -> search())
-          .thenCompose(done -> context.await(source.groups(names)))
-          .thenCompose(this::readAll)
-          .thenCompose(done -> context.await(source.describe(names)))
-          .thenCompose(found -> logs(found.topics()))
-          .thenCompose(logs -> change(new OffsetRound(mirror, topics, logs, template, latest)));
+      return context.await(source.kind())
+          .thenCompose(kind -> prepare(kind, all).thenCompose(gaps -> copyOffsets(kind, gaps)));
     }
 
-    private CompletableFuture<OffsetRound.Logs> logs(Map<String, SourceTopic> found) {
+    /** Copies the producers' notes, and finds the groups to watch. It returns the gaps of both. */
+    private CompletableFuture<List<MirrorGap>> prepare(MirrorSource.Kind kind, List<TopicImage> all) {
+      return copyNotes(kind, all).thenCompose(gaps -> search().thenApply(more -> concat(gaps, more)));
+    }
+
+    private CompletableFuture<List<MirrorGap>> copyNotes(MirrorSource.Kind kind, List<TopicImage> all) {
+      return kind == MirrorSource.Kind.ALMADIA && !adoptedMs.isEmpty()
+          ? notes.copy(mirror, all)
+          : CompletableFuture.completedFuture(List.of());
+    }
+
+    private CompletableFuture<Compared> copyOffsets(MirrorSource.Kind kind, List<MirrorGap> gaps) {
+      return context.await(source.groups(names))
+          .thenCompose(listed -> readGroups(kind, listed))
+          .thenCompose(groups -> readLogs().thenCompose(logs -> change(groups, logs, gaps)));
+    }
+
+    private CompletableFuture<OffsetRound.Logs> readLogs() {
+      return context.await(source.describe(names)).thenCompose(found -> logsOf(found.topics()));
+    }
+
+    private CompletableFuture<OffsetRound.Logs> logsOf(Map<String, SourceTopic> found) {
       return context
           .await(
               source.ranges(
@@ -148,61 +174,46 @@ final class GroupCopier implements Copier {
                       reports -> new OffsetRound.Logs(found, ranges, reports, monotonicMs())));
     }
 
-    private void lack(MirrorGapKind gap, String why) {
-      gaps.add(MirrorCode.GROUPS_NOT_COPIED.gap(gap, "", why));
-    }
 
     /** Only the stored groups tell what an earlier leader has copied, or an adoption has found. */
-    private CompletableFuture<Void> search() {
+    private CompletableFuture<List<MirrorGap>> search() {
       if (rounds++ % SEARCH_ROUNDS == 0) {
         searchedTopics = Set.of();
       }
-      if (searchedTopics.containsAll(adoptedMs.keySet())) {
-        return CompletableFuture.completedFuture(null);
+      if (searchedTopics.containsAll(adoptedMs.keySet())) { return CompletableFuture.completedFuture(List.of());
       }
       return Async.decided(context.await(context.groups().readAll(0, null)))
-          .thenAccept(all -> {
-            if (all.isRefused()) {
-              lack(
-                  MirrorGapKind.MIRROR_GAP_KIND_BEHIND,
-                  "the groups here cannot be listed: " + all.error().message());
-              return;
-            }
+          .thenApply(all -> { if (all.isRefused()) { return behind("the groups here cannot be listed: " + all.error().message()); }
             all.value()
                 .forEach(some -> some.getGroupsList().forEach(one -> watched.add(one.getGroup())));
-            searchedTopics = adoptedMs.keySet();
+            searchedTopics = adoptedMs.keySet(); return List.of();
           });
     }
 
-    private CompletableFuture<Decision.Ok> readAll(SourceGroups found) {
-      listed = found;
-      if (!found.problem().isEmpty()) {
-        lack(MirrorGapKind.MIRROR_GAP_KIND_BEHIND, found.problem());
-      }
-      watched.addAll(Maps.filterValues(found.offsets(), offsets -> !offsets.isEmpty()).keySet());
-      watched.addAll(found.unreadable().keySet());
+    private CompletableFuture<Groups> readGroups(MirrorSource.Kind kind, SourceGroups listed) {
+      watched.addAll(Maps.filterValues(listed.offsets(), offsets -> !offsets.isEmpty()).keySet());
+      watched.addAll(listed.unreadable().keySet());
       List<String> all = List.copyOf(watched);
       watched.removeIf(name -> !GroupNames.isValid(name));
-      return forEach(
-          all,
-          name ->
-              Async.ifAccepted(
-                      GroupNames.check("group", name),
-                      ok -> context.await(context.groups().read(name, null)))
-                  .thenCompose(read ->
-                      readSource(
-                          read.getGroupsCount() > 0
-                              ? read.getGroups(0)
-                              : GroupRecord.newBuilder().setGroup(name).build())));
+      Map<String, GroupSides> sides = new TreeMap<>();
+      return forEach(all, name -> readHere(name)
+                  .thenCompose(here -> readSource(kind, listed, here))
+                  .thenAccept(read -> read.ifPresent(both -> sides.put(name, both))))
+          .thenApply(failures -> new Groups(listed, sides, failures));
     }
 
-    private CompletableFuture<Void> readSource(GroupRecord here) {
+    private CompletableFuture<GroupRecord> readHere(String name) {
+      return Async.ifAccepted(GroupNames.check("group", name), ok -> context.await(context.groups().read(name, null)))
+          .thenApply(read -> read.getGroupsCount() > 0 ? read.getGroups(0) : GroupRecord.newBuilder().setGroup(name).build());
+    }
+
+    /** Empty if the group has nothing to copy or to remove; it is then no longer watched. */
+    private CompletableFuture<Optional<GroupSides>> readSource(MirrorSource.Kind kind, SourceGroups listed, GroupRecord here) {
       String name = here.getGroup();
       if (here.getPartitionsList().stream().noneMatch(this::follows)
-          && offsetsOf(name).isEmpty()
+          && offsetsOf(listed, name).isEmpty()
           && !listed.unreadable().containsKey(name)) {
-        watched.remove(name);
-        return CompletableFuture.completedFuture(null);
+        watched.remove(name); return CompletableFuture.completedFuture(Optional.empty());
       }
       // While the list is incomplete, each further question might wait for a broker that is down.
       boolean asks = !listed.knows(name) && listed.problem().isEmpty();
@@ -224,7 +235,7 @@ final class GroupCopier implements Copier {
                         .anyMatch(one -> CopiedOffsets.isLocal(one, 0)))
                 .thenApply(details -> new GroupSides(here, there, details));
           })
-          .thenAccept(both -> sides.put(name, both));
+          .thenApply(Optional::of);
     }
 
     private boolean follows(PartitionRecord offset) {
@@ -245,22 +256,17 @@ final class GroupCopier implements Copier {
                   : answer.value().getGroup());
     }
 
-    private List<OffsetToCommit> offsetsOf(String group) {
-      return listed.offsets().getOrDefault(group, List.of());
-    }
 
-    private CompletableFuture<Compared> change(OffsetRound round) {
-      return forEach(
-              List.copyOf(sides.keySet()),
-              name ->
-                  Async.inTurn(
-                      context.broker(),
-                      round.commands(Objects.requireNonNull(sides.get(name))),
-                      this::send))
-          .thenApply(done -> {
-            failures.forEach((name, error) -> round.failed(name, offsetsOf(name), error));
+    private CompletableFuture<Compared> change(Groups groups, OffsetRound.Logs logs, List<MirrorGap> gaps) {
+      OffsetRound round = new OffsetRound(mirror, topics, logs, template, latest);
+      SourceGroups listed = groups.listed();
+      return forEach(List.copyOf(groups.sides().keySet()),
+              name -> Async.inTurn(context.broker(), round.commands(Objects.requireNonNull(groups.sides().get(name))), this::send))
+          .thenApply(failures -> {
+            failures.putAll(groups.failures());
+            failures.forEach((name, error) -> round.failed(name, offsetsOf(listed, name), error));
             latest = round;
-            return round.compared(gaps);
+            return round.compared(listed.problem().isEmpty() ? gaps : concat(gaps, behind(listed.problem())));
           });
     }
 
@@ -274,9 +280,9 @@ final class GroupCopier implements Copier {
           });
     }
 
-    /** A group's failure is noted, and the others go on. */
-    private CompletableFuture<Decision.Ok> forEach(
-        List<String> groups, Function<String, CompletableFuture<?>> step) {
+    /** Returns the failures by group. One group's failure does not stop the others. */
+    private CompletableFuture<Map<String, BrokerError>> forEach(List<String> groups, Function<String, CompletableFuture<?>> step) {
+Map<String, BrokerError> failures = new TreeMap<>();
       Function<String, CompletableFuture<Decision.Ok>> noting =
           name ->
               step.apply(name)
@@ -289,7 +295,7 @@ final class GroupCopier implements Copier {
       return Async.inTurn(
           context.broker(),
           Lists.partition(groups, GROUPS_AT_ONCE),
-          some -> Async.all(some.stream().map(noting).toList()));
+          some -> Async.all(some.stream().map(noting).toList())).thenApply(done -> failures);
     }
   }
 }
