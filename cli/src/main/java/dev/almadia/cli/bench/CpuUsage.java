@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * come from their metrics; a broker whose HTTP port is off or unreachable is omitted. One thread.
  */
 final class CpuUsage {
-  private static final String METRIC = "process_cpu_time_ns_total";
+  private static final String METRIC = "process_cpu_seconds_total";
   private static final Duration TIMEOUT_DEFAULT = Duration.ofSeconds(2);
 
   /**
@@ -117,7 +117,7 @@ final class CpuUsage {
         return lines
             .lines()
             .filter(line -> line.startsWith(METRIC))
-            .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' ') + 1)))
+            .map(line -> 1e9 * Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
             .findFirst()
             .orElse(null);
       }

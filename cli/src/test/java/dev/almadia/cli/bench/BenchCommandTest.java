@@ -168,7 +168,7 @@ class BenchCommandTest {
         "/metrics",
         exchange -> {
           // 50 ms more with each look.
-          String text = "other 1\nprocess_cpu_time_ns_total " + nanos.addAndGet(50_000_000) + ".0";
+          String text = "other 1\nprocess_cpu_seconds_total " + nanos.addAndGet(50_000_000) / 1e9;
           exchange.sendResponseHeaders(200, 0);
           exchange.getResponseBody().write(text.getBytes(StandardCharsets.UTF_8));
           exchange.close();

@@ -17,7 +17,6 @@ import dev.almadia.raft.core.Role;
 import dev.almadia.raft.core.config.ReplicaId;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.RestoredGroup;
-import dev.almadia.v1.ErrorReason;
 import io.grpc.Deadline;
 import java.util.List;
 import java.util.Set;
@@ -61,7 +60,6 @@ public final class MetadataRebuild {
 
   // Written by the ends of calls, read by any thread.
   private volatile @Nullable ReportDamageResponse granted;
-  private volatile boolean needsUpgrade;
   private volatile String lastRefusal = "";
 
   /**
@@ -219,7 +217,6 @@ public final class MetadataRebuild {
   private void refused(@Nullable BrokerError error) {
     if (error != null && !error.message().equals(lastRefusal)) {
       lastRefusal = error.message();
-      needsUpgrade = error.reason() == ErrorReason.ERROR_REASON_FEATURE_NOT_ENABLED;
       LOG.warn("the replica of the metadata is not rebuilt yet: {}", error.message());
     }
   }

@@ -13,8 +13,7 @@ import java.nio.charset.StandardCharsets;
 public final class GroupNames {
   /**
    * Longest name, in bytes of UTF-8, and longest transactional id. Kafka takes 32,767, but the
-   * names of a coordinator's 10,000 groups must fit into one message. 
-
+   * names of a coordinator's 10,000 groups must fit into one message.
    */
   public static final int BYTES_MAX = 1_024;
 
