@@ -373,7 +373,7 @@ final class HealthCheck {
         replicas.put(holder, found);
       }
     }
-    findings.add(DamageFindings.ofPartition(image, partition, broker, replicas));
+    findings.add(DamageFindings.ofPartition(partition, broker, replicas));
   }
 
   private void addAll(

@@ -199,6 +199,7 @@ final class ReplicaReports {
     GetReplicasResponse.Builder answer = GetReplicasResponse.newBuilder();
     Obstacle obstacle = context.obstacle();
     if (obstacle != null) {
+      // Brokers of 0.6.0 read the obstacle only if the refusal is set.
       answer.setRefusal(obstacle.getMessage()).setObstacle(obstacle);
     }
     if (request.getGroupIdsCount() == 0) {

@@ -52,7 +52,7 @@ public record RecoveryCandidate(int replicaId, GroupConfig config, ReplicaReport
     return ReplicaId.broker(replicaId);
   }
 
-  /** The offset after its last record. Up to 0.4.0, a damaged replica tells only the watermark. */
+  /** The offset after its last record. It is at least the high watermark. */
   public long endOffset() {
     return Math.max(report.getEndOffset(), report.getHighWatermark());
   }

@@ -33,9 +33,9 @@ class RebuildsTest {
     return new Rebuilds(afterMillis, 3_000);
   }
 
-  private void form(long seed, int level, String... zones) {
+  private void form(long seed, String... zones) {
     cluster = new ToyCluster(seed, zones.length);
-    cluster.image = Images.upgraded(cluster.image, level);
+    cluster.image = Images.upgraded(cluster.image, 5);
     for (int id = 1; id <= zones.length; id++) {
       cluster.image = Images.register(cluster.image, id, "i" + id, zones[id - 1]);
     }
@@ -45,7 +45,7 @@ class RebuildsTest {
   }
 
   private void form(int brokers) {
-    form(1, 3, Collections.nCopies(brokers, "").toArray(String[]::new));
+    form(1, Collections.nCopies(brokers, "").toArray(String[]::new));
   }
 
   private void run(int steps) {
@@ -147,7 +147,7 @@ class RebuildsTest {
 
   @Test
   void aPartitionStaysInAllItsZones() {
-    form(1, 3, "a", "a", "b", "b", "c");
+    form(1, "a", "a", "b", "b", "c");
     assertNoRebuildWithout(5);
 
     cluster.revive(5);
@@ -215,7 +215,7 @@ class RebuildsTest {
   void whateverDiesAndReturnsEveryRebuildEndsAndAllReplicasAreThere() {
     int begun = 0;
     for (long seed = 0; seed < 20; seed++) {
-      form(seed, 3, "a", "a", "b", "b", "c", "c");
+      form(seed, "a", "a", "b", "b", "c", "c");
       for (int event = 0; event < 12; event++) {
         int broker = 1 + cluster.random.nextInt(6);
         if (cluster.alive.contains(broker)) {

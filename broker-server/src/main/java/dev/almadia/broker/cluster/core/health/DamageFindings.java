@@ -28,7 +28,6 @@ public final class DamageFindings {
 
   /** The finding for a replica that has a {@link #problemOf problem}. */
   public static Finding ofPartition(
-      MetadataImage image,
       PartitionOfTopic placed,
       int brokerId,
       SortedMap<Integer, ReplicaReport> replicas) {
