@@ -151,8 +151,7 @@ final class CatalogContent {
     if (broker.image().topic(TopicNames.GROUPS) == null) {
       return CompletableFuture.completedFuture(Catalog.getDefaultInstance());
     }
-    SavedGroups found =
-        new SavedGroups();
+    SavedGroups found = new SavedGroups();
     CompletableFuture<?> reading =
         groups
             .readAll(0, null)

@@ -252,10 +252,7 @@ public final class Catalogs {
               || (before != null && before.getTimeMs() != newest.catalog().getTimeMs());
       // A new catalog is due after a loss, in a new term, and when another history first shows:
       // that one learns of this history only by a catalog that it does not know.
-      isDue |=
-          isLost
-              || before == null
-              || (foreignCount == 0 && found.foreignCount() > 0);
+      isDue |= isLost || before == null || (foreignCount == 0 && found.foreignCount() > 0);
       foreignCount = found.foreignCount();
       if (before == null && (!newest.isLast() || newest.catalog().getTimeMs() == 0)) {
         // The sweep is postponed, because a lost catalog may have named deleted topics that should
@@ -303,9 +300,7 @@ public final class Catalogs {
       return recorded(now, position)
           .thenCompose(catalog -> withRegistry(catalog, changed, position))
           .thenCompose(catalog -> {
-            String key =
-                keys.catalog(
-                    number, position, epoch, catalog);
+            String key = keys.catalog(number, position, epoch, catalog);
             shelf.trust(key);
             return bucket
                 .run(Lane.UPKEEP, store -> Documents.write(store, key, catalog))

@@ -78,7 +78,6 @@ public final class ClusterRestore {
 
   private static final long RESTORE_MS = TimeUnit.HOURS.toMillis(1);
 
-
   private final ControlParts parts;
   private final ControlContext context;
   private final TopicRestores restores;
@@ -193,8 +192,7 @@ public final class ClusterRestore {
         return List.of();
       }
       return List.of(
-"a Kafka consumer that has called assign() here before its topic was restored follows auto.offset.reset, and not its saved offset"
-);
+          "a Kafka consumer that has called assign() here before its topic was restored follows auto.offset.reset, and not its saved offset");
     }
 
     private List<StoreHistory> histories() {

@@ -61,7 +61,6 @@ final class QueueBackups {
         .thenApply(ok -> of(image, before, read));
   }
 
-
   static List<StoredQueueGroup> of(MetadataImage image, Catalog before, Map<LaneName, Long> read) {
     Map<String, StoredQueueGroup> known =
         before.getQueueGroupsList().stream()

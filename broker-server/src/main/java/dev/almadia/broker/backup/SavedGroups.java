@@ -25,7 +25,6 @@ final class SavedGroups {
   private final Catalog.Builder catalog = Catalog.newBuilder();
   private int plainOffsets;
 
-
   void add(CatalogGroup group) {
     catalog.addGroups(group);
     plainOffsets += group.getOffsetsCount();

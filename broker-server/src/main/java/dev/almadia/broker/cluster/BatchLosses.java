@@ -81,7 +81,8 @@ public final class BatchLosses {
               "must name a topic; entries of the metadata cannot be given up, see 'almadia cluster health'"));
     }
     // An older image could lack a member that has an intact copy.
-    return context.metadataBarrier(deadline)
+    return context
+        .metadataBarrier(deadline)
         .thenCompose(current -> new Run(request, context.image(), deadline).start(call));
   }
 

@@ -398,8 +398,7 @@ final class ClusterServiceImpl extends ClusterServiceGrpc.ClusterServiceImplBase
             .setLimits(
                 ServerLimits.newBuilder()
                     .setMaxBatchBytes(server.maxBatchBytes())
-                    .setMaxRecordBytes(
-                        server.maxBatchBytes())
+                    .setMaxRecordBytes(server.maxBatchBytes())
                     .setMaxMessageBytes(GrpcServers.RECORDS_MESSAGE_BYTES_MAX)
                     .setMaxPartitions(server.maxPartitions())
                     .setMaxCallsPerConnection(server.maxCallsPerConnection()))

@@ -31,7 +31,6 @@ final class DamagedReplicas {
   private final ReplicaReports reports;
   private final MetadataChanges changes;
 
-
   DamagedReplicas(ControlParts parts) {
     this.context = parts.context();
     this.reports = new ReplicaReports(parts);
@@ -45,7 +44,9 @@ final class DamagedReplicas {
         request.getReplicasList().stream().map(LostReplica::getGroupId).distinct().toList();
     // The timer leaves the caller's gRPC context: these questions are the leader's own.
     return Async.inCall(
-        Async.startOn(Async.timer(context), () -> reports.ask(raftGroups.isEmpty() ? Set.of() : brokers, raftGroups)),
+        Async.startOn(
+            Async.timer(context),
+            () -> reports.ask(raftGroups.isEmpty() ? Set.of() : brokers, raftGroups)),
         found ->
             changes.start(
                 new MetadataChange<>(

@@ -269,9 +269,10 @@ final class HealthCheck {
         "NO_LEADER",
         Severity.SEVERITY_CRITICAL,
         "has no leader; it takes no writes and serves no reads",
-        image.brokers().size() == 1 ? "wait; if this lasts, follow the finding about its replica"
-                : "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
-                    + " unsafe-recover --help");
+        image.brokers().size() == 1
+            ? "wait; if this lasts, follow the finding about its replica"
+            : "start the brokers of its replicas; if their disks are lost for good: almadia partitions"
+                + " unsafe-recover --help");
     addAll(
         late,
         "COMPACTION_LATE",
@@ -404,7 +405,6 @@ final class HealthCheck {
           hint);
     }
   }
-
 
   private static String nameOf(PartitionOfTopic partition) {
     return "topics/"

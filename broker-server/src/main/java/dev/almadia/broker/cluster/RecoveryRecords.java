@@ -38,7 +38,8 @@ final class RecoveryRecords {
    * @param disks those that the plan saw
    */
   CompletableFuture<Long> begin(StartRecovery start, List<String> disks) {
-    return record(RecordRecoveryRequest.newBuilder().addAllDisks(disks).setStart(start).build()).thenApply(RecordRecoveryResponse::getOperationId);
+    return record(RecordRecoveryRequest.newBuilder().addAllDisks(disks).setStart(start).build())
+        .thenApply(RecordRecoveryResponse::getOperationId);
   }
 
   /** Completes when this broker's metadata show the new partitions. */

@@ -49,7 +49,6 @@ final class ReplicaReports {
   /** A broker that does not answer in this time counts as not reachable. */
   private static final long CALL_MS = 2000;
 
-
   /** A report names so many damaged ranges, those of the log first. */
   private static final long RANGES_MAX = 100;
 
@@ -117,16 +116,12 @@ final class ReplicaReports {
                   >= wanted.size();
       return isCovered ? Set.of() : causes;
     }
-
-
   }
 
   /** Asks these brokers about these Raft groups, all Raft groups if there are none named. */
   CompletableFuture<Reports> ask(Collection<Integer> brokers, Collection<Long> raftGroups) {
     return ask(brokers, GetReplicasRequest.newBuilder().addAllGroupIds(raftGroups).build());
   }
-
-
 
   /** Asks about these Raft groups, with current log sizes and without followers. */
   CompletableFuture<Reports> askSizes(Collection<Integer> brokers, Collection<Long> raftGroups) {
@@ -158,7 +153,8 @@ final class ReplicaReports {
                       if (thrown == null) {
                         context.heardEnds().heard(answer);
                         answers.put(broker, byRaftGroup(answer.getReplicasList()));
-                        if (answer.hasObstacle()) { refusals.put(broker, answer.getObstacle());
+                        if (answer.hasObstacle()) {
+                          refusals.put(broker, answer.getObstacle());
                         }
                       }
                       return null;

@@ -143,7 +143,6 @@ public final class TopicRestores {
                 .thenApply(ok -> plan));
   }
 
-
   /** Reads the catalogs of a cluster that a request names, if this cluster may restore it. */
   public CompletableFuture<SavedCluster> cluster(String field, String clusterId, int history) {
     boolean isOwn = clusterId.equals(context.image().clusterId());

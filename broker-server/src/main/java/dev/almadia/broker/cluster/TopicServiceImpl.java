@@ -124,7 +124,9 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
     this.topics = new TopicLookup(context);
   }
 
-  /** Checks here too, because the metadata leader may run a version that ignores unknown settings. */
+  /**
+   * Checks here too, because the metadata leader may run a version that ignores unknown settings.
+   */
   private static void refuseUnknownSettings(Topic topic) {
     TopicConfigs.checkKnownSettings(topic.getConfig()).require();
   }
@@ -320,8 +322,7 @@ public final class TopicServiceImpl extends TopicServiceGrpc.TopicServiceImplBas
         out,
         imageWith(request.getTopic(), 0)
             .thenApply(image ->
-                TopicSources.described(
-                    TopicQueries.topic(image, request.getTopic()).value()))
+                TopicSources.described(TopicQueries.topic(image, request.getTopic()).value()))
             .thenApply(topic -> GetTopicResponse.newBuilder().setTopic(topic).build()));
   }
 

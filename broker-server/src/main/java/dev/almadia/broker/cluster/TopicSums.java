@@ -39,9 +39,7 @@ final class TopicSums {
     return statuses
         .read(topics.stream().map(TopicImage::topicId).toList())
         .thenCombineAsync(
-            reports
-                .askSizes(Partitions.brokersOf(partitions), raftGroups)
-,
+            reports.askSizes(Partitions.brokersOf(partitions), raftGroups),
             (readings, found) -> {
               Map<String, TopicStats> sums = new LinkedHashMap<>();
               for (TopicImage topic : topics) {

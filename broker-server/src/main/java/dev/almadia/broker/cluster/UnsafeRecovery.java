@@ -224,8 +224,8 @@ final class UnsafeRecovery {
                     Async.waitAtMost(
                         context, finish(plan, call, report, operationId), ANSWER_MS, Ok.OK))
                 .thenCompose(ok -> collector.gather())
-                .thenApply(facts ->
-                    report.show().setOperation(operation(facts, operationId)).build()));
+                .thenApply(
+                    facts -> report.show().setOperation(operation(facts, operationId)).build()));
   }
 
   private CompletableFuture<Ok> forceMetadata(RecoveryPlan plan) {
@@ -282,7 +282,8 @@ final class UnsafeRecovery {
     return fresh
         .run(plan, call, report)
         .thenCompose(ok ->
-            report.hasFailures()                ? records.fail(operationId, report.failures())
+            report.hasFailures()
+                ? records.fail(operationId, report.failures())
                 : CompletableFuture.completedFuture(ok));
   }
 

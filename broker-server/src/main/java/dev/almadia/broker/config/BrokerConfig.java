@@ -131,8 +131,7 @@ public record BrokerConfig(
       int heartbeatMs,
       int stopMs,
       int diskStallLimitMs,
-      long rebuildAfterMs) {
-  }
+      long rebuildAfterMs) {}
 
   /**
    * Bounds in bytes.
@@ -159,8 +158,6 @@ public record BrokerConfig(
     public Memory {
       bounds = Map.copyOf(bounds);
     }
-
-
   }
 
   /**
@@ -218,7 +215,6 @@ public record BrokerConfig(
       long segmentBytesPerSecond,
       int autoCreatePartitions,
       long groupExpiryMs) {
-
 
     /** The reserve follows from what is stored. */
     public static final long DISK_RESERVE_AUTO = -1;

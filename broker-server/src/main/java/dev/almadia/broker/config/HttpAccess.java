@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 public record HttpAccess(
     Mode mode, Mode enforcedMode, Set<String> origins, Set<String> hosts, @Nullable Mode registry) {
   /** Health and metrics only. */
-  public static final HttpAccess NONE = new HttpAccess(Mode.OFF, Mode.OFF, Set.of(), Set.of(), null);
+  public static final HttpAccess NONE =
+      new HttpAccess(Mode.OFF, Mode.OFF, Set.of(), Set.of(), null);
 
   /** Copies the sets. */
   public HttpAccess {
     origins = Set.copyOf(origins);
     hosts = Set.copyOf(hosts);
   }
-
 
   /** The allowed calls in a cluster that does or does not enforce security. */
   public Mode mode(boolean isEnforced) {

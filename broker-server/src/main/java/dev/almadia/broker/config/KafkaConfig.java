@@ -30,7 +30,8 @@ public record KafkaConfig(
     boolean usesSendfile,
     List<Listener> listeners) {
   /** No Kafka port. */
-  public static final KafkaConfig OFF = new KafkaConfig(null, null, false, 0, 1, 0, 3_600_000, true, List.of());
+  public static final KafkaConfig OFF =
+      new KafkaConfig(null, null, false, 0, 1, 0, 3_600_000, true, List.of());
 
   /**
    * One address of the Kafka port. Its clients are told the addresses of the other brokers'
@@ -96,7 +97,4 @@ public record KafkaConfig(
   public boolean isBeyondLoopback() {
     return listeners.stream().anyMatch(listener -> !listener.listen().isLoopback());
   }
-
-
-
 }

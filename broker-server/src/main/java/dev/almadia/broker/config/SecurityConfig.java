@@ -56,6 +56,5 @@ public record SecurityConfig(
       String consoleClientId,
       String scope,
       String groupsClaim,
-      List<X509Certificate> cas) {
-  }
+      List<X509Certificate> cas) {}
 }

@@ -165,10 +165,7 @@ public enum Setting {
   READ_THREADS("read-threads", "4", "threads that read from local storage for clients"),
   READ_QUEUE_MAX("read-queue-max", "1000", "maximum number of reads that wait for a read thread"),
   MAX_PARTITIONS("max-partitions", "10000", "maximum number of partitions in the cluster"),
-  MAX_BATCH_BYTES(
-      "max-batch-bytes",
-      "10MiB",
-      "largest batch that a topic may allow"),
+  MAX_BATCH_BYTES("max-batch-bytes", "10MiB", "largest batch that a topic may allow"),
   MAX_PRODUCERS_PER_PARTITION(
       "max-producers-per-partition", "100000", "named producers that each partition remembers"),
   MAX_RECORD_IDS_PER_PARTITION(

@@ -102,7 +102,8 @@ record Adoption(MirrorContext context, StoredMirror stored, MirrorSource source)
                         round.problems.put(topic.name(), MirrorCode.NOT_ADOPTED.note(obstacle));
                       }
                     }))
-        .thenCompose(ok -> { if (!chained.isEmpty()) {
+        .thenCompose(ok -> {
+          if (!chained.isEmpty()) {
             round.differences.add(
                 MirrorCode.NOT_COMPARED.note(
                     "a mirror that is not whole can hide a circle of mirrors; check that the"

@@ -3,8 +3,6 @@ package dev.almadia.broker.mirror;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
-import java.util.stream.Stream;
-import java.util.Optional;
 import dev.almadia.broker.coordinator.core.CopiedOffsets;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
@@ -37,6 +35,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -44,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +96,8 @@ final class GroupCopier implements Copier {
    * @param sides the groups that were read on both sides
    * @param failures the groups that could not be read
    */
-  private record Groups(SourceGroups listed, Map<String, GroupSides> sides, Map<String, BrokerError> failures) {}
+  private record Groups(
+      SourceGroups listed, Map<String, GroupSides> sides, Map<String, BrokerError> failures) {}
 
   private static List<MirrorGap> behind(String why) {
     return List.of(MirrorCode.GROUPS_NOT_COPIED.gap(MirrorGapKind.MIRROR_GAP_KIND_BEHIND, "", why));
@@ -137,23 +138,28 @@ final class GroupCopier implements Copier {
     }
 
     CompletableFuture<Compared> start(List<TopicImage> all) {
-      return context.await(source.kind())
+      return context
+          .await(source.kind())
           .thenCompose(kind -> prepare(kind, all).thenCompose(gaps -> copyOffsets(kind, gaps)));
     }
 
     /** Copies the producers' notes, and finds the groups to watch. It returns the gaps of both. */
-    private CompletableFuture<List<MirrorGap>> prepare(MirrorSource.Kind kind, List<TopicImage> all) {
-      return copyNotes(kind, all).thenCompose(gaps -> search().thenApply(more -> concat(gaps, more)));
+    private CompletableFuture<List<MirrorGap>> prepare(
+        MirrorSource.Kind kind, List<TopicImage> all) {
+      return copyNotes(kind, all)
+          .thenCompose(gaps -> search().thenApply(more -> concat(gaps, more)));
     }
 
-    private CompletableFuture<List<MirrorGap>> copyNotes(MirrorSource.Kind kind, List<TopicImage> all) {
+    private CompletableFuture<List<MirrorGap>> copyNotes(
+        MirrorSource.Kind kind, List<TopicImage> all) {
       return kind == MirrorSource.Kind.ALMADIA && !adoptedMs.isEmpty()
           ? notes.copy(mirror, all)
           : CompletableFuture.completedFuture(List.of());
     }
 
     private CompletableFuture<Compared> copyOffsets(MirrorSource.Kind kind, List<MirrorGap> gaps) {
-      return context.await(source.groups(names))
+      return context
+          .await(source.groups(names))
           .thenCompose(listed -> readGroups(kind, listed))
           .thenCompose(groups -> readLogs().thenCompose(logs -> change(groups, logs, gaps)));
     }
@@ -174,19 +180,23 @@ final class GroupCopier implements Copier {
                       reports -> new OffsetRound.Logs(found, ranges, reports, monotonicMs())));
     }
 
-
     /** Only the stored groups tell what an earlier leader has copied, or an adoption has found. */
     private CompletableFuture<List<MirrorGap>> search() {
       if (rounds++ % SEARCH_ROUNDS == 0) {
         searchedTopics = Set.of();
       }
-      if (searchedTopics.containsAll(adoptedMs.keySet())) { return CompletableFuture.completedFuture(List.of());
+      if (searchedTopics.containsAll(adoptedMs.keySet())) {
+        return CompletableFuture.completedFuture(List.of());
       }
       return Async.decided(context.await(context.groups().readAll(0, null)))
-          .thenApply(all -> { if (all.isRefused()) { return behind("the groups here cannot be listed: " + all.error().message()); }
+          .thenApply(all -> {
+            if (all.isRefused()) {
+              return behind("the groups here cannot be listed: " + all.error().message());
+            }
             all.value()
                 .forEach(some -> some.getGroupsList().forEach(one -> watched.add(one.getGroup())));
-            searchedTopics = adoptedMs.keySet(); return List.of();
+            searchedTopics = adoptedMs.keySet();
+            return List.of();
           });
     }
 
@@ -196,24 +206,34 @@ final class GroupCopier implements Copier {
       List<String> all = List.copyOf(watched);
       watched.removeIf(name -> !GroupNames.isValid(name));
       Map<String, GroupSides> sides = new TreeMap<>();
-      return forEach(all, name -> readHere(name)
-                  .thenCompose(here -> readSource(kind, listed, here))
-                  .thenAccept(read -> read.ifPresent(both -> sides.put(name, both))))
+      return forEach(
+              all,
+              name ->
+                  readHere(name)
+                      .thenCompose(here -> readSource(kind, listed, here))
+                      .thenAccept(read -> read.ifPresent(both -> sides.put(name, both))))
           .thenApply(failures -> new Groups(listed, sides, failures));
     }
 
     private CompletableFuture<GroupRecord> readHere(String name) {
-      return Async.ifAccepted(GroupNames.check("group", name), ok -> context.await(context.groups().read(name, null)))
-          .thenApply(read -> read.getGroupsCount() > 0 ? read.getGroups(0) : GroupRecord.newBuilder().setGroup(name).build());
+      return Async.ifAccepted(
+              GroupNames.check("group", name),
+              ok -> context.await(context.groups().read(name, null)))
+          .thenApply(read ->
+              read.getGroupsCount() > 0
+                  ? read.getGroups(0)
+                  : GroupRecord.newBuilder().setGroup(name).build());
     }
 
     /** Empty if the group has nothing to copy or to remove; it is then no longer watched. */
-    private CompletableFuture<Optional<GroupSides>> readSource(MirrorSource.Kind kind, SourceGroups listed, GroupRecord here) {
+    private CompletableFuture<Optional<GroupSides>> readSource(
+        MirrorSource.Kind kind, SourceGroups listed, GroupRecord here) {
       String name = here.getGroup();
       if (here.getPartitionsList().stream().noneMatch(this::follows)
           && offsetsOf(listed, name).isEmpty()
           && !listed.unreadable().containsKey(name)) {
-        watched.remove(name); return CompletableFuture.completedFuture(Optional.empty());
+        watched.remove(name);
+        return CompletableFuture.completedFuture(Optional.empty());
       }
       // While the list is incomplete, each further question might wait for a broker that is down.
       boolean asks = !listed.knows(name) && listed.problem().isEmpty();
@@ -256,17 +276,23 @@ final class GroupCopier implements Copier {
                   : answer.value().getGroup());
     }
 
-
-    private CompletableFuture<Compared> change(Groups groups, OffsetRound.Logs logs, List<MirrorGap> gaps) {
+    private CompletableFuture<Compared> change(
+        Groups groups, OffsetRound.Logs logs, List<MirrorGap> gaps) {
       OffsetRound round = new OffsetRound(mirror, topics, logs, template, latest);
       SourceGroups listed = groups.listed();
-      return forEach(List.copyOf(groups.sides().keySet()),
-              name -> Async.inTurn(context.broker(), round.commands(Objects.requireNonNull(groups.sides().get(name))), this::send))
+      return forEach(
+              List.copyOf(groups.sides().keySet()),
+              name ->
+                  Async.inTurn(
+                      context.broker(),
+                      round.commands(Objects.requireNonNull(groups.sides().get(name))),
+                      this::send))
           .thenApply(failures -> {
             failures.putAll(groups.failures());
             failures.forEach((name, error) -> round.failed(name, offsetsOf(listed, name), error));
             latest = round;
-            return round.compared(listed.problem().isEmpty() ? gaps : concat(gaps, behind(listed.problem())));
+            return round.compared(
+                listed.problem().isEmpty() ? gaps : concat(gaps, behind(listed.problem())));
           });
     }
 
@@ -281,8 +307,9 @@ final class GroupCopier implements Copier {
     }
 
     /** Returns the failures by group. One group's failure does not stop the others. */
-    private CompletableFuture<Map<String, BrokerError>> forEach(List<String> groups, Function<String, CompletableFuture<?>> step) {
-Map<String, BrokerError> failures = new TreeMap<>();
+    private CompletableFuture<Map<String, BrokerError>> forEach(
+        List<String> groups, Function<String, CompletableFuture<?>> step) {
+      Map<String, BrokerError> failures = new TreeMap<>();
       Function<String, CompletableFuture<Decision.Ok>> noting =
           name ->
               step.apply(name)
@@ -293,9 +320,10 @@ Map<String, BrokerError> failures = new TreeMap<>();
                     return Decision.Ok.OK;
                   });
       return Async.inTurn(
-          context.broker(),
-          Lists.partition(groups, GROUPS_AT_ONCE),
-          some -> Async.all(some.stream().map(noting).toList())).thenApply(done -> failures);
+              context.broker(),
+              Lists.partition(groups, GROUPS_AT_ONCE),
+              some -> Async.all(some.stream().map(noting).toList()))
+          .thenApply(done -> failures);
     }
   }
 }

@@ -124,7 +124,6 @@ final class MirrorAdmin {
         .thenApply(image -> DeleteMirrorResponse.getDefaultInstance());
   }
 
-
   private MetadataCommand.Builder command() {
     return MetadataCommand.newBuilder().setTimeMs(context.broker().wallMillis());
   }

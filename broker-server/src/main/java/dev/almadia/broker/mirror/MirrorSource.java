@@ -58,8 +58,7 @@ public interface MirrorSource extends AutoCloseable {
    */
   default <Q, R> CompletableFuture<Decision<R>> call(MethodDescriptor<Q, R> method, Q request) {
     return CompletableFuture.failedFuture(
-        MirrorErrors.ofSource(
-            MirrorCode.SOURCE_REFUSED.note("the source is not Almadia")));
+        MirrorErrors.ofSource(MirrorCode.SOURCE_REFUSED.note("the source is not Almadia")));
   }
 
   /**

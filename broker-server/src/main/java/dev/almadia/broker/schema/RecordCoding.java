@@ -108,10 +108,7 @@ final class RecordCoding {
   private EncodeResponse encodeSome(CopyEncoder encoder, EncodeRequest request) {
     return EncodeResponse.newBuilder()
         .addAllData(
-            some(
-                request.getJsonCount(),
-                at -> encoder.encode(at).value(),
-                ByteString::size))
+            some(request.getJsonCount(), at -> encoder.encode(at).value(), ByteString::size))
         .setOriginsUsed(true)
         .setSchemaId(encoder.source().id())
         .setSubject(encoder.source().subject())

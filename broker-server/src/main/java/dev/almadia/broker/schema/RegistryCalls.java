@@ -277,10 +277,7 @@ final class RegistryCalls {
                 getUpdateSubjectConfigMethod(),
                 lineOf(request),
                 change(
-                    request,
-                    call,
-                    allowed,
-                    registry -> SubjectConfigs.update(registry, request))));
+                    request, call, allowed, registry -> SubjectConfigs.update(registry, request))));
   }
 
   /** The gate checks and audits this call. */
@@ -368,8 +365,7 @@ final class RegistryCalls {
 
   private <T> Decision<Change<T>> bounded(
       Caller caller, Function<Registry, Decision<Change<T>>> rule, Registry registry) {
-    String owner =
-        caller.principal();
+    String owner = caller.principal();
     // An administrator's import, and callers that cannot be told apart, may fill the whole
     // registry.
     boolean hasShare = !owner.isEmpty() && !broker.access().isAdmin(caller);

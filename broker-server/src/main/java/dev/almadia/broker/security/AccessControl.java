@@ -148,18 +148,15 @@ public final class AccessControl {
   }
 
   private boolean holds(Caller caller, Action action, String resource) {
-    return isUnrestricted(caller)
-        || (isReplayed() && rights().allows(caller, action, resource));
+    return isUnrestricted(caller) || (isReplayed() && rights().allows(caller, action, resource));
   }
 
   /** Whether the caller has the permission for this call on at least one name, in any mode. */
   public boolean holdsAny(Caller caller, Permission permission, String method) {
     return isUnrestricted(caller)
         || (isReplayed()
-            && rights()
-                .allowsAny(caller, Actions.of(permission, caller.callOf(method))));
+            && rights().allowsAny(caller, Actions.of(permission, caller.callOf(method))));
   }
-
 
   /** Like Kafka's super users, the {@code admins} setting is beyond the reach of a deny. */
   private boolean isUnrestricted(Caller caller) {
@@ -411,12 +408,11 @@ public final class AccessControl {
   }
 
   /**
-   * Whether forwarded calls name this caller. An unsecured cluster saves that header for anonymous callers.
+   * Whether forwarded calls name this caller. An unsecured cluster saves that header for anonymous
+   * callers.
    */
   public boolean isForwarded(Caller caller) {
-    return !isOff()
-        || revision() > 0
-        || caller.kind() != Caller.Kind.ANONYMOUS;
+    return !isOff() || revision() > 0 || caller.kind() != Caller.Kind.ANONYMOUS;
   }
 
   /** Whether the local rights can be trusted. */

@@ -215,8 +215,7 @@ final class PeerConnections implements AutoCloseable {
     Map<Integer, DiskJudge.Peer> heard = new TreeMap<>();
     for (int brokerId : images.get().brokers().keySet()) {
       if (isHeard(brokerId)) {
-        heard.put(
-            brokerId, new DiskJudge.Peer(diskReports.get(brokerId)));
+        heard.put(brokerId, new DiskJudge.Peer(diskReports.get(brokerId)));
       }
     }
     return heard;

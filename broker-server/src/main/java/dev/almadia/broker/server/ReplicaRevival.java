@@ -83,8 +83,8 @@ final class ReplicaRevival {
     RemadeState state = new RemadeState(log.start(), log.checkpoint(), log::forEach);
     Map<String, Long> sizes = segments.restore().getOrDefault(raftGroupId, Map.of());
     List<String> unreadable =
-state.addSegments(
-                sizes.keySet(), name -> summaryOf(raftGroupId, name, sizes.getOrDefault(name, 0L)));
+        state.addSegments(
+            sizes.keySet(), name -> summaryOf(raftGroupId, name, sizes.getOrDefault(name, 0L)));
     losses.put(
         raftGroupId,
         "it may forget producers' sequences, record ids, the outcomes of transactions and the progress of queues, and trimmed or aborted records may return"

@@ -66,7 +66,6 @@ class CatalogContentTest {
     assertThat(offsets(QueueBackups.of(restarted, saved).get(0))).containsExactly(2L, 4L);
   }
 
-
   @Test
   void aRestoredQueueIsCappedAtTheEndAndGetsOnlyItsOwnDeadLetterTopic() {
     MetadataImage here =

@@ -32,7 +32,6 @@ class SavedGroupsTest {
     assertThat(saved()).isEqualTo(saved());
   }
 
-
   private Catalog saved() {
     SavedGroups saved = new SavedGroups();
     groups.forEach(saved::add);

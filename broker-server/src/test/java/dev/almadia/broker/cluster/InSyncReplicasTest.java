@@ -64,7 +64,6 @@ class InSyncReplicasTest {
     assertThat(shortfall(1, 2)).containsExactly(State.CATCHING_UP);
   }
 
-
   @Test
   void theNextLifeOfOneThatLostItsDiskCountsOnceItVotes() {
     report(3, replica(COMMITTED).setLife(1));

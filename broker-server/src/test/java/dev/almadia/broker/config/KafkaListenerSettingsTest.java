@@ -4,9 +4,9 @@ package dev.almadia.broker.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.List;
 import dev.almadia.broker.config.KafkaConfig.Listener;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -59,7 +59,15 @@ class KafkaListenerSettingsTest {
                 0,
                 1,
                 config.sessionTimeoutMsMin(),
-                config.transactionTimeoutMsMax(), true, List.of(new Listener(Listener.DEFAULT_NAME, new Endpoint("a", 1), new Endpoint("b", 2), true, false))));
+                config.transactionTimeoutMsMax(),
+                true,
+                List.of(
+                    new Listener(
+                        Listener.DEFAULT_NAME,
+                        new Endpoint("a", 1),
+                        new Endpoint("b", 2),
+                        true,
+                        false))));
     assertThat(config.hasNames()).isFalse();
     assertThat(load("a:1", "kafka-plaintext-listeners", "default").listeners())
         .allMatch(Listener::allowsPlaintext);

@@ -168,8 +168,11 @@ class MemoryBoundsTest {
 
   @Test
   void aRaisedInflightBytesRaisesTheMemoryForRequests() {
-    var usual = new BrokerConfig.Memory(0, defaultOf(Setting.INFLIGHT_BYTES), 0, 0, 0, 0, 2L << 30, Map.of());
-    var raised = new BrokerConfig.Memory(0, usual.inflightBytes() + 1_000, 0, 0, 0, 0, 2L << 30, Map.of());
+    var usual =
+        new BrokerConfig.Memory(
+            0, defaultOf(Setting.INFLIGHT_BYTES), 0, 0, 0, 0, 2L << 30, Map.of());
+    var raised =
+        new BrokerConfig.Memory(0, usual.inflightBytes() + 1_000, 0, 0, 0, 0, 2L << 30, Map.of());
     assertThat(Bound.REQUESTS.limit(raised)).isEqualTo(Bound.REQUESTS.limit(usual) + 1_000);
   }
 }

@@ -245,7 +245,7 @@ public final class AdminPlanner {
       return Decision.refuse(
           ClusterErrors.quorumAtRisk(
               "The last replica cannot be removed: replication_factor must be at least 1; "
-                  + RestoreAdvice.of( topic, "N", "to remove the data, delete the topic"),
+                  + RestoreAdvice.of(topic, "N", "to remove the data, delete the topic"),
               "topics/" + name,
               topic.partitions().size()));
     }

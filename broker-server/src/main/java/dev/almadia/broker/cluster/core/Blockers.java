@@ -225,8 +225,7 @@ final class Blockers {
         lost.add(ReplicaId.broker(replica));
       }
     }
-    String restore =
-        RestoreAdvice.of( placed.topic(), String.valueOf(partition.partition()), "");
+    String restore = RestoreAdvice.of(placed.topic(), String.valueOf(partition.partition()), "");
     add(
         placed.resource(),
         "NO_LEADER",

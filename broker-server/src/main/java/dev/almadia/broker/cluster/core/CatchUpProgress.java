@@ -99,8 +99,7 @@ public final class CatchUpProgress {
         || !localVoters.equals(List.of(ReplicaId.of(self, own.getLife())))) {
       return State.NOT_VOTING;
     }
-    boolean keepsUp =
-leader.getInSyncReplicaIdsList().contains(localVoters.get(0));
+    boolean keepsUp = leader.getInSyncReplicaIdsList().contains(localVoters.get(0));
     return keepsUp && InSyncReplicas.hasSegments(own) ? State.CAUGHT_UP : State.BEHIND;
   }
 

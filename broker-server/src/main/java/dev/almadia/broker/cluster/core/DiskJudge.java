@@ -174,10 +174,11 @@ public final class DiskJudge {
       return false;
     }
     DiskReport report = one.peer().report();
-    return report != null && isFresh(one)
-            && report.state() != DiskState.STALLED
-            && report.waitMs() < STALL_MS
-            && report.delayMs() * WORSE_FACTOR <= waitMs;
+    return report != null
+        && isFresh(one)
+        && report.state() != DiskState.STALLED
+        && report.waitMs() < STALL_MS
+        && report.delayMs() * WORSE_FACTOR <= waitMs;
   }
 
   private boolean isFresh(Seen one) {

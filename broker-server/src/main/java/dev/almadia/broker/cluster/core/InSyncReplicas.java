@@ -47,7 +47,6 @@ public final class InSyncReplicas {
     return report.getSegments().getMissing() <= report.getSegments().getLost();
   }
 
-
   private static boolean keepsUp(int brokerId, ReplicaReport report, ReplicaReport leader) {
     return leader.getInSyncReplicaIdsList().contains(ReplicaId.of(brokerId, report.getLife()));
   }

@@ -190,8 +190,7 @@ public record LostDisks(
     boolean hasRanges =
         reports.keySet().stream()
             .anyMatch(broker -> reportOf(raftGroupId, broker).getDamageCount() > 0);
-    return (placed != null && hasRanges            ? "run '" + RepairHints.giveUp(placed) + "', or "
-            : "")
+    return (placed != null && hasRanges ? "run '" + RepairHints.giveUp(placed) + "', or " : "")
         + "stop that broker and run '"
         + RepairHints.repair("DIR")
         + "'";

@@ -323,8 +323,7 @@ public record RaftGroupRecovery(
           + lostSegments()
           + (placed == null && best.report().getCommitIndex() < best.report().getLastIndex()
               ? "; this plan may lack the newest partitions, so recover again if one stays without a leader"
-              : "")
-;
+              : "");
     }
 
     private String lostOffsets(RecoveryCandidate best) {

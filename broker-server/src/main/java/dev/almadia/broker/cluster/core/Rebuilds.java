@@ -76,7 +76,7 @@ public final class Rebuilds {
   /** A drained broker is down on purpose, and a decommissioned one has an operation of its own. */
   private NavigableSet<Integer> dead(MetadataImage image, ClusterFacts facts) {
     NavigableSet<Integer> dead = new TreeSet<>();
-    if (afterMillis > 0&& isMinority(image, facts)) {
+    if (afterMillis > 0 && isMinority(image, facts)) {
       downSince.forEach((broker, since) -> {
         if (facts.nowMillis() - since >= afterMillis
             && facts.isGoneFor(broker, afterMillis)

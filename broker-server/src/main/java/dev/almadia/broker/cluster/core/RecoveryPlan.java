@@ -122,9 +122,10 @@ public record RecoveryPlan(LostDisks disks, List<RaftGroupRecovery> raftGroups, 
       }
       one.unusable().forEach(id -> start.addLostReplicas(replica(one.raftGroupId(), id)));
     }
-      start.addAllDisks(image.disks()).addAllRunningBrokerIds(disks.running());
-      if (!metadata().isEmpty()) {
-        image.partitionsByRaftGroup().values().forEach(one -> addForgotten(one.partition(), start)); }
+    start.addAllDisks(image.disks()).addAllRunningBrokerIds(disks.running());
+    if (!metadata().isEmpty()) {
+      image.partitionsByRaftGroup().values().forEach(one -> addForgotten(one.partition(), start));
+    }
     return start.setMessage(message(requestedBy, operation.getMovesCount())).build();
   }
 

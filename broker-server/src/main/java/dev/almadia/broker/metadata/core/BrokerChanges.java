@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.codec.text.Quantities;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.ChangeAccess;

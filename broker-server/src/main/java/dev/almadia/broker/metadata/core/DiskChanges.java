@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.raft.core.config.ReplicaId;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.access.AccessImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.internal.v1.ChangeAccess;
 import dev.almadia.internal.v1.RecordCatalog;
 import dev.almadia.internal.v1.StoredMirror;

@@ -2,11 +2,11 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Lineage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.access.AccessImage;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.MetadataState;
 import dev.almadia.internal.v1.OperationRecord;

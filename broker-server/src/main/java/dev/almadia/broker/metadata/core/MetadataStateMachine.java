@@ -2,11 +2,11 @@
 package dev.almadia.broker.metadata.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.NewerFields;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.Entry;
 import dev.almadia.raft.core.EntryKind;

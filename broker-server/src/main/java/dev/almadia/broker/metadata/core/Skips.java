@@ -51,7 +51,8 @@ public record Skips(
   /** The image after a configuration. Only a forced one bars more replicas than the one before. */
   static MetadataImage afterConfig(MetadataImage image, long index, GroupConfig config) {
     Skips skips = image.skips();
-    if (image.featureLevel() < FrozenLevels.SKIPPED_IDS || config.barred().size() <= skips.barred()) {
+    if (image.featureLevel() < FrozenLevels.SKIPPED_IDS
+        || config.barred().size() <= skips.barred()) {
       return MetadataImages.atRevision(image, index + skips.revisions());
     }
     // A survivor's image may be ahead of its log.

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.internal.v1.GroupTarget;
 import dev.almadia.internal.v1.LostReplica;
 import dev.almadia.internal.v1.SetTargets;

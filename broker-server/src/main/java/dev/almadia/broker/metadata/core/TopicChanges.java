@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core;
 
-import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.ClusterErrors;
 import dev.almadia.broker.core.Decision;
@@ -9,6 +8,7 @@ import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.core.TopicErrors;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.metadata.core.frozen.FrozenLimits;
 import dev.almadia.broker.metadata.core.frozen.FrozenTopics;
 import dev.almadia.internal.v1.AddPartitions;

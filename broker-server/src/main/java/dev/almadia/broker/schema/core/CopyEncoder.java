@@ -94,8 +94,7 @@ public final class CopyEncoder {
     return encode(at, origin, source().id());
   }
 
-  private Decision<ByteString> encode(
-      int at, DocumentOrigin origin, int id) {
+  private Decision<ByteString> encode(int at, DocumentOrigin origin, int id) {
     String json = request.getJson(at);
     if (isUnchangedKey(json, origin, id)) {
       return Decision.accept(origin.getStored().getKey());

@@ -140,9 +140,7 @@ public final class RecordEncoder {
     try {
       ByteString payload = schema.encode(json, message);
       return Decision.accept(
-          isPlain
-              ? payload
-              : Frame.write(source.id(), schema.type(), framed(payload)));
+          isPlain ? payload : Frame.write(source.id(), schema.type(), framed(payload)));
     } catch (MismatchException e) {
       Mismatch mismatch = Mismatch.of(part, e, source);
       return Decision.refuse(mismatch.error(record, mismatch.text()));

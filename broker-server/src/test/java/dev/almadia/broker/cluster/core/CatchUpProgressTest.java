@@ -22,16 +22,14 @@ class CatchUpProgressTest {
 
   private final CatchUpProgress progress = new CatchUpProgress(3, 2);
 
-
   @Test
   void followsTheLeadersVerdictAndThenStaysCaughtUp() {
     assertThat(round(leader(THREE, 100).addAllInSyncReplicaIds(List.of(1, 2)), follower(100)))
         .isEqualTo(State.BEHIND);
-    assertThat(round(leader(THREE, 200).addAllInSyncReplicaIds(ALL), follower(90))).isEqualTo(State.CAUGHT_UP);
-assertThat(round(leader(THREE, 900), follower(90))).isEqualTo(State.CAUGHT_UP);
+    assertThat(round(leader(THREE, 200).addAllInSyncReplicaIds(ALL), follower(90)))
+        .isEqualTo(State.CAUGHT_UP);
+    assertThat(round(leader(THREE, 900), follower(90))).isEqualTo(State.CAUGHT_UP);
   }
-
-
 
   @Test
   void stopsWaitingForALostMajorityUntilALeaderAppears() {
@@ -67,7 +65,10 @@ assertThat(round(leader(THREE, 900), follower(90))).isEqualTo(State.CAUGHT_UP);
       assertThat(round(leader(step, 100), successor)).isEqualTo(State.NOT_VOTING);
     }
 
-    assertThat(round(leader(GroupConfig.ofVoters(repaired), 100).addAllInSyncReplicaIds(repaired), successor))
+    assertThat(
+            round(
+                leader(GroupConfig.ofVoters(repaired), 100).addAllInSyncReplicaIds(repaired),
+                successor))
         .isEqualTo(State.CAUGHT_UP);
   }
 

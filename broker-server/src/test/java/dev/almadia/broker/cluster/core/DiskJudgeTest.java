@@ -54,9 +54,7 @@ class DiskJudgeTest {
       Map<Integer, Peer> heard = new TreeMap<>();
       for (Model other : brokers) {
         if (!other.equals(this) && !other.isSilent && other.verdict != null) {
-          heard.put(
-              brokers.indexOf(other),
-              new Peer(other.verdict.report()));
+          heard.put(brokers.indexOf(other), new Peer(other.verdict.report()));
         }
       }
       Own own = new Own(needsMs < 0 ? 0 : nowMs - beganMs, lastSyncMs, syncs, isFull);
@@ -187,8 +185,6 @@ class DiskJudgeTest {
     run(LIMIT_MS);
     assertNobodyMinded();
   }
-
-
 
   @Test
   void disksThatAreAllSlowAreNotMinded() {

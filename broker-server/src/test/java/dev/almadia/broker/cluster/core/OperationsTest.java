@@ -85,7 +85,6 @@ class OperationsTest {
     assertThat(replicas()).isEqualTo(before);
   }
 
-
   @Test
   void aPageBeginsBehindTheLastOperationOfThePageBefore() {
     cluster.image = Images.with(cluster.image, "orders", 1, 1);

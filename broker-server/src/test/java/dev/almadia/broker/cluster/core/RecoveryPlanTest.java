@@ -118,7 +118,6 @@ class RecoveryPlanTest {
     assertThat(first(3).loss()).contains("all its records", "[3]");
   }
 
-
   @Test
   void aRunningBrokerKeepsItsDiskAndLosesTheFormerOne() {
     replace3(plain(3, 3, 1));

@@ -27,7 +27,6 @@ class SchemaTopicTest {
     return MetadataImages.apply(image, image.revision() + 1, command).outcome().isRefused();
   }
 
-
   @Test
   void itIsOneOrdinaryPartitionThatKeepsItsRowsForEver() {
     MetadataImage image = Images.apply(BEFORE, CREATE);

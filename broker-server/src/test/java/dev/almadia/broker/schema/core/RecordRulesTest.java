@@ -349,13 +349,11 @@ class RecordRulesTest {
         .isEqualTo(ByteString.fromHex("0000000001040002"));
   }
 
-
   private Decision<ByteString> copyOfFirstId(EncodeRequest.Builder request, String json) {
     request.addJson(json.replace('\'', '"')).getOriginsBuilder().addItemsBuilder().setSchemaId(1);
     return RecordEncoder.of(registry, cache, request.build(), config.build())
         .then(own ->
-            new CopyEncoder(registry, cache, request.build(), config.build(), own)
-                .encode(0));
+            new CopyEncoder(registry, cache, request.build(), config.build(), own).encode(0));
   }
 
   @Test

@@ -14,8 +14,8 @@ import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
-import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.config.SecurityConfig;
+import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Caller;
@@ -282,7 +282,14 @@ class AuthenticatorTest {
         Files.writeString(directory.resolve("keys.json"), new JWKSet(List.of(keys)).toString());
     authenticator =
         new Authenticator(
-            new SecurityConfig.Jwt(TestJwts.ISSUER, TestJwts.AUDIENCE, file.toString(), "", Setting.JWT_SCOPE.defaultValue(), Setting.JWT_GROUPS_CLAIM.defaultValue(), List.of()),
+            new SecurityConfig.Jwt(
+                TestJwts.ISSUER,
+                TestJwts.AUDIENCE,
+                file.toString(),
+                "",
+                Setting.JWT_SCOPE.defaultValue(),
+                Setting.JWT_GROUPS_CLAIM.defaultValue(),
+                List.of()),
             () -> access,
             () -> barrier,
             time.runtime);

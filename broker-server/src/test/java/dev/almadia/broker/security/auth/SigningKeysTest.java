@@ -12,8 +12,8 @@ import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.SignedJWT;
-import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.config.SecurityConfig;
+import dev.almadia.broker.config.Setting;
 import dev.almadia.broker.core.Caller;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.security.ManualTime;
@@ -27,7 +27,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SigningKeysTest {
   private static final SecurityConfig.Jwt CONFIG =
-      new SecurityConfig.Jwt(TestJwts.ISSUER, TestJwts.AUDIENCE, "", "", Setting.JWT_SCOPE.defaultValue(), Setting.JWT_GROUPS_CLAIM.defaultValue(), List.of());
+      new SecurityConfig.Jwt(
+          TestJwts.ISSUER,
+          TestJwts.AUDIENCE,
+          "",
+          "",
+          Setting.JWT_SCOPE.defaultValue(),
+          Setting.JWT_GROUPS_CLAIM.defaultValue(),
+          List.of());
 
   private final ManualTime time = new ManualTime();
   private final SigningKeys keys = new SigningKeys(this::load, Runnable::run, time.runtime);

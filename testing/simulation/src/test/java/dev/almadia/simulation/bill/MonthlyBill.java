@@ -116,7 +116,8 @@ public final class MonthlyBill {
     for (SimBroker broker : cluster.brokers()) {
       broker.setScrub(BrokerConfig.Scrub.DEFAULT);
       broker.setTiming(
-          new BrokerConfig.Timing(TICK_MILLIS, 10 * TICK_MILLIS, 2 * TICK_MILLIS, TICK_MILLIS, 60_000, 0));
+          new BrokerConfig.Timing(
+              TICK_MILLIS, 10 * TICK_MILLIS, 2 * TICK_MILLIS, TICK_MILLIS, 60_000, 0));
       broker.clock().lengthenPausesTo(TICK_MILLIS);
       broker.start();
     }

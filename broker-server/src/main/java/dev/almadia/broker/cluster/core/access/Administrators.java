@@ -51,8 +51,8 @@ public record Administrators(Set<String> configured) {
   /** As above, but an ACL that allows this RPC is enough. */
   public Decision<Ok> checkCaller(MetadataImage image, Caller caller, String method) {
     return allows(image.access(), caller, Actions.of(ADMINISTER, method))
-                ? Decision.ok()
-                : Decision.refuse(refusal(image, caller));
+        ? Decision.ok()
+        : Decision.refuse(refusal(image, caller));
   }
 
   /** Refuses a change that could leave the cluster without an administrator. */

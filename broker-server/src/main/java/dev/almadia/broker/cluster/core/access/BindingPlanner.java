@@ -36,8 +36,6 @@ public final class BindingPlanner {
 
   private BindingPlanner() {}
 
-
-
   private static String nameOf(String pattern) {
     return pattern.endsWith("*") ? pattern.substring(0, pattern.length() - 1) : pattern;
   }

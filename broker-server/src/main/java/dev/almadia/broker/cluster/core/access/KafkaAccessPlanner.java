@@ -86,9 +86,10 @@ public final class KafkaAccessPlanner {
         .filter(next -> endsOne || access.password(name, next.getMechanism()) == null)
         .forEach(change::addPutPasswords);
     return AccessRules.checkLimit(
-                "passwords",
-                access.apply(0, change.build()).passwordCount() / Passwords.MECHANISMS.size(),
-                AccessRules.ITEMS_MAX).map(ok -> change.build());
+            "passwords",
+            access.apply(0, change.build()).passwordCount() / Passwords.MECHANISMS.size(),
+            AccessRules.ITEMS_MAX)
+        .map(ok -> change.build());
   }
 
   private static boolean replacesAnother(AccessImage access, StoredPassword next) {
@@ -121,9 +122,9 @@ public final class KafkaAccessPlanner {
   public static Decision<ChangeAccess> changeAcls(MetadataImage image, ChangeAclsRequest request) {
     Decision<Ok> verdict =
         AccessRules.checkLimit(
-                    "ACLs in a request",
-                    request.getAddedCount() + request.getRemovedCount(),
-                    ACLS_OF_REQUEST_MAX);
+            "ACLs in a request",
+            request.getAddedCount() + request.getRemovedCount(),
+            ACLS_OF_REQUEST_MAX);
     for (Acl acl : request.getAddedList()) {
       verdict = verdict.then(ok -> checkAcl(acl));
     }
@@ -157,7 +158,8 @@ public final class KafkaAccessPlanner {
       }
     }
     for (Acl acl : request.getAddedList()) {
-      if (heldBy.apply(acl).putIfAbsent(Acls.keyOf(acl), acl) == null) { change.addPutAcls(acl);
+      if (heldBy.apply(acl).putIfAbsent(Acls.keyOf(acl), acl) == null) {
+        change.addPutAcls(acl);
       }
     }
     return AccessRules.checkLimit(

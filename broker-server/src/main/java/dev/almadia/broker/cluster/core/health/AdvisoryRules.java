@@ -103,14 +103,11 @@ public final class AdvisoryRules {
     return found.toList();
   }
 
-  /**
-   * Names the topics that report {@code cleanup.policy=compact} and keep all their records.
-   */
+  /** Names the topics that report {@code cleanup.policy=compact} and keep all their records. */
   public static List<Finding> ofUncompactedTopics(MetadataImage image) {
     FindingList found = new FindingList();
     for (TopicImage topic : image.topics().values()) {
-      if (TopicCompaction.isOnlyLabelled(topic.config(), topic.labels())
-) {
+      if (TopicCompaction.isOnlyLabelled(topic.config(), topic.labels())) {
         found.add(
             Severity.SEVERITY_UNSPECIFIED,
             "COMPACTION_OFF",

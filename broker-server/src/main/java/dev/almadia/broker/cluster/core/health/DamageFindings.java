@@ -28,9 +28,7 @@ public final class DamageFindings {
 
   /** The finding for a replica that has a {@link #problemOf problem}. */
   public static Finding ofPartition(
-      PartitionOfTopic placed,
-      int brokerId,
-      SortedMap<Integer, ReplicaReport> replicas) {
+      PartitionOfTopic placed, int brokerId, SortedMap<Integer, ReplicaReport> replicas) {
     ReplicaReport report = Objects.requireNonNull(replicas.get(brokerId));
     boolean serves = report.getProblem().isEmpty() && !report.getBlocked();
     return critical()
@@ -49,7 +47,7 @@ public final class DamageFindings {
         .setHint(
             report.getDamageList().isEmpty() || report.getHeld()
                 ? RepairHints.ofPartition(placed, report, replicas)
-                : RepairHints.ofEntries( placed)
+                : RepairHints.ofEntries(placed)
                     + (report.getProblem().isEmpty() || replicas.size() == 1
                         ? ""
                         : "; if the partition stays without a leader: "
@@ -67,8 +65,7 @@ public final class DamageFindings {
         .setHint(
             report.getProblem().isEmpty()
                 ? RepairHints.ofMetadataEntries(isAlone)
-                : RepairHints.ofMetadata(
-                    brokerId, isAlone))
+                : RepairHints.ofMetadata(brokerId, isAlone))
         .build();
   }
 

@@ -106,7 +106,7 @@ public final class RepairHints {
   }
 
   /** The steps for unreadable entries, the least destructive one first. */
-  static String ofEntries( PartitionOfTopic placed) {
+  static String ofEntries(PartitionOfTopic placed) {
     return WAIT
         + (placed.partition().present().size() > 1
             ? "; start the brokers of the other replicas, which may have copies"

@@ -136,8 +136,6 @@ public final class Acls {
         acl.getDeny() ? "deny" : "allow");
   }
 
-
-
   public static Decision<Ok> check(Acl acl) {
     String name = acl.getResourceName();
     String host = acl.getHost();

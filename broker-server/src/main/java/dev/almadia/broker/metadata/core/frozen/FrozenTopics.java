@@ -35,7 +35,8 @@ public final class FrozenTopics {
   /** Whether any other topic can have this name at this feature level. */
   public static boolean isName(String name, int featureLevel) {
     return !name.isEmpty()
-        && name.length() <= (featureLevel < FrozenLevels.LONG_TOPIC_NAMES ? NAME_CHARS_MAX : LONG_NAME_CHARS_MAX)
+        && name.length()
+            <= (featureLevel < FrozenLevels.LONG_TOPIC_NAMES ? NAME_CHARS_MAX : LONG_NAME_CHARS_MAX)
         && name.charAt(0) != '.'
         && name.chars().allMatch(FrozenTopics::isOfName);
   }

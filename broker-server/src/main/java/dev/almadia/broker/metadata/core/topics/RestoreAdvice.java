@@ -10,16 +10,18 @@ import dev.almadia.broker.metadata.core.TopicImage;
 public final class RestoreAdvice {
   private RestoreAdvice() {}
 
-
   /**
    * The advice for a topic that has had tiering.
    *
    * @param otherwise that for any other topic
    */
-  public static String of(
-      TopicImage topic, String partition, String otherwise) {
+  public static String of(TopicImage topic, String partition, String otherwise) {
     return TopicTiering.wasEverOn(topic.config())
-        ? "if all replicas are lost for good, 'almadia partitions restore " + topic.name() + "/" + partition + "' brings back the uploaded records"
+        ? "if all replicas are lost for good, 'almadia partitions restore "
+            + topic.name()
+            + "/"
+            + partition
+            + "' brings back the uploaded records"
         : otherwise;
   }
 }

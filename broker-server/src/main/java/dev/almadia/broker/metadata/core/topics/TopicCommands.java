@@ -201,8 +201,7 @@ public final class TopicCommands {
             .setReplicationGoal(goal)
             .setConfig(
                 TopicConfigs.withDefaults(
-                    TopicConfigs.withRecordLimit(
-                        TopicTiering.ofNewTopic(topic.getConfig()))))
+                    TopicConfigs.withRecordLimit(TopicTiering.ofNewTopic(topic.getConfig()))))
             .putAllLabels(topic.getLabelsMap());
     if (topic.hasSources()) {
       complete.setSources(TopicSources.of(complete.setSources(topic.getSources()).build()));
@@ -214,9 +213,7 @@ public final class TopicCommands {
   }
 
   private static Decision<Ok> check(MetadataImage image, Topic topic, int partitionsMax) {
-    Decision<Ok> nameCheck =
-        TopicNames.check("topic.topic", topic.getTopic())
-;
+    Decision<Ok> nameCheck = TopicNames.check("topic.topic", topic.getTopic());
     if (nameCheck.isRefused()) {
       return nameCheck;
     }
@@ -236,8 +233,7 @@ public final class TopicCommands {
               "must be at least 1, or 0 for the default"));
     }
     Decision<Ok> values =
-        TopicConfigs.check(topic.getConfig())
-            .then(ok -> TopicLabels.check(topic.getLabelsMap()));
+        TopicConfigs.check(topic.getConfig()).then(ok -> TopicLabels.check(topic.getLabelsMap()));
     if (values.isRefused()) {
       return values;
     }
@@ -289,8 +285,7 @@ public final class TopicCommands {
     TopicConfig config = setsBatchLimit ? TopicConfigs.withRecordLimit(merged) : merged;
     Map<String, String> labels =
         TopicCompaction.labelsAfter(topic.config(), config, resolved.getLabelsMap());
-    Decision<Ok> values =
-        TopicConfigs.check(config).then(ok -> TopicLabels.check(labels));
+    Decision<Ok> values = TopicConfigs.check(config).then(ok -> TopicLabels.check(labels));
     if (values.isRefused()) {
       return Decision.refuse(values.error());
     }

@@ -122,7 +122,6 @@ public final class TopicCompaction {
     return kept;
   }
 
-
   /**
    * Whether the topic's tombstones never expire. After partitions were added, a key's former
    * partition still holds its old value, and only the tombstone says that this was deleted. A

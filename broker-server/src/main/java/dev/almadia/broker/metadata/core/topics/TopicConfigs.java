@@ -23,7 +23,6 @@ public final class TopicConfigs {
   /** Maximum of max.batch.bytes. */
   public static final long MAX_BATCH_BYTES_MAX = 10 << 20;
 
-
   /** Every topic takes records of this size, if its batches can hold them. */
   public static final int RECORD_BYTES_DEFAULT = 1 << 20;
 
@@ -84,7 +83,6 @@ public final class TopicConfigs {
     return filled.build();
   }
 
-
   /** The largest record of a topic. */
   public static int recordBytesMax(TopicConfig config) {
     return (int) Math.max(RECORD_BYTES_DEFAULT, config.getMaxRecordBytes());
@@ -96,9 +94,10 @@ public final class TopicConfigs {
    */
   static TopicConfig withRecordLimit(TopicConfig config) {
     long batchBytes = config.getMaxBatchBytes();
-    return config.toBuilder().setMaxRecordBytes(batchBytes > RECORD_BYTES_DEFAULT ? batchBytes : 0).build();
+    return config.toBuilder()
+        .setMaxRecordBytes(batchBytes > RECORD_BYTES_DEFAULT ? batchBytes : 0)
+        .build();
   }
-
 
   /**
    * Applies an update to settings that released clients do not know. The path {@code config} leaves

@@ -86,8 +86,7 @@ public final class TopicDefaultsCommands {
     return merged.build();
   }
 
-  private static Decision<Ok> check(
-      TopicDefaults defaults, int partitionsMax) {
+  private static Decision<Ok> check(TopicDefaults defaults, int partitionsMax) {
     Map<String, String> labels = new TreeMap<>();
     defaults
         .getKafkaConfigsMap()

@@ -51,8 +51,7 @@ public final class TopicInheritance {
     return ofNew(request, notCopied(image.topicDefaults()));
   }
 
-  private static CreateTopicRequest ofNew(
-      CreateTopicRequest request, TopicDefaults defaults) {
+  private static CreateTopicRequest ofNew(CreateTopicRequest request, TopicDefaults defaults) {
     SettingSources asked = request.getSources();
     var next =
         new TopicInheritance(

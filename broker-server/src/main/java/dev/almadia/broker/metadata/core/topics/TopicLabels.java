@@ -50,8 +50,7 @@ public final class TopicLabels {
         .then(ok -> checkBytes(configs));
   }
 
-  private static Decision<Ok> check(
-      Map<String, String> labels, int labelsMax, int valueCharsMax) {
+  private static Decision<Ok> check(Map<String, String> labels, int labelsMax, int valueCharsMax) {
     if (labels.size() > labelsMax) {
       return refuse(labels.size() + " labels", "must be at most " + labelsMax);
     }
@@ -64,10 +63,7 @@ public final class TopicLabels {
       if (value.length() > valueCharsMax || hasControl(value)) {
         return refuse(
             value,
-            "a value must be at most "
-                + valueCharsMax
-                + " characters without control characters"
-);
+            "a value must be at most " + valueCharsMax + " characters without control characters");
       }
     }
     return Decision.ok();

@@ -71,8 +71,6 @@ public final class TopicSchemas {
     }
   }
 
-
-
   static Decision<Ok> check(TopicConfig config) {
     return check("value", config.getSchemaValueValue(), config.getSchemaValueSubject())
         .then(ok -> check("key", config.getSchemaKeyValue(), config.getSchemaKeySubject()));

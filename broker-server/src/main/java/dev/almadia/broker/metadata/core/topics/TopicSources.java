@@ -49,8 +49,7 @@ public final class TopicSources {
   /** A topic as GetTopic shows it, which is with sources even if it has recorded none. */
   public static Topic described(TopicImage image) {
     Topic topic = Topics.toProto(image);
-    return topic.hasSources()        ? topic
-        : topic.toBuilder().setSources(of(topic)).build();
+    return topic.hasSources() ? topic : topic.toBuilder().setSources(of(topic)).build();
   }
 
   /** The sources that still hold after a change, which are those of the unchanged values. */

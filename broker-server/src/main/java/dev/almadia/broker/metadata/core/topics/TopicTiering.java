@@ -120,7 +120,6 @@ public final class TopicTiering {
     }
   }
 
-
   static Decision<Ok> check(TopicConfig config) {
     long lagMs = config.getTieringLagMs();
     long timeMs = config.getLocalRetentionTimeMs();

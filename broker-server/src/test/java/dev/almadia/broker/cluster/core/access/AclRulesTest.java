@@ -86,7 +86,6 @@ class AclRulesTest {
     return may(caller, PERMISSION_TOPIC_READ, "", topic);
   }
 
-
   @Test
   void anAclOfAnOlderVersionKeepsItsWiderMeaning() {
     add(

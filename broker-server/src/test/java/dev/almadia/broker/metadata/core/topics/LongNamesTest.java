@@ -30,7 +30,6 @@ class LongNamesTest {
     return Topic.newBuilder().setTopic("t".repeat(chars));
   }
 
-
   @Test
   void aTopicNameHasAtMost249Characters() {
     assertThat(create(after, topic(249)).isRefused()).isFalse();
@@ -54,7 +53,6 @@ class LongNamesTest {
     assertThat(GroupNames.isValid(longest + "g")).isFalse();
   }
 
-
   @Test
   void rolesCanNameWhatIsLong() {
     var owner = Binding.newBuilder().setPrincipal("cn:app").setRole(AccessRole.ACCESS_ROLE_OWNER);
@@ -63,7 +61,8 @@ class LongNamesTest {
             owner.clone().addTopicPatterns("t".repeat(249)).build(),
             owner.clone().addGroupPatterns("g".repeat(1_024)).build(),
             owner.clone().addProducerPatterns("p".repeat(1_024) + "*").build())) {
-      assertThat(BindingPlanner.grant(after.access(), binding).isRefused()).isFalse(); }
+      assertThat(BindingPlanner.grant(after.access(), binding).isRefused()).isFalse();
+    }
   }
 
   @Test

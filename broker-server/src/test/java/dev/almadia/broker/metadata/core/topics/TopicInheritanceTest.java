@@ -248,8 +248,15 @@ class TopicInheritanceTest {
   @Test
   void aTopicWithoutStoredSourcesKeepsItsValues() {
     var request = CreateTopicRequest.newBuilder();
-    request.getTopicBuilder().setTopic("t").setPartitions(1).getConfigBuilder().setRetentionRecords(5);
-    image = Images.apply(image, TopicCommands.create(image, request.build(), Images.limits(10), 1).value());
+    request
+        .getTopicBuilder()
+        .setTopic("t")
+        .setPartitions(1)
+        .getConfigBuilder()
+        .setRetentionRecords(5);
+    image =
+        Images.apply(
+            image, TopicCommands.create(image, request.build(), Images.limits(10), 1).value());
     assertThat(image.topic("t").sources()).isNull();
 
     defaults(MINUTE);

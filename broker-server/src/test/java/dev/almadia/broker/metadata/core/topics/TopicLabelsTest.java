@@ -22,7 +22,6 @@ class TopicLabelsTest {
     return TopicLabels.check(labels).isRefused();
   }
 
-
   @Test
   void configsAreBoundedAndLeaveRoomForOtherLabels() {
     Map<String, String> full = labels("kafka.", 64, 255);

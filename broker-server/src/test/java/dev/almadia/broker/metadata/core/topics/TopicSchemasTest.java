@@ -14,7 +14,6 @@ class TopicSchemasTest {
     return TopicConfig.newBuilder().setSchemaKey(check).setSchemaKeySubject(subject).build();
   }
 
-
   @Test
   void offIsStoredAsNoSetting() {
     TopicConfig off = config(SchemaCheck.SCHEMA_CHECK_OFF, "");
