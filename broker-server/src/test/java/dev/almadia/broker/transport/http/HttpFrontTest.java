@@ -238,7 +238,7 @@ class HttpFrontTest {
     open(ROOMY, PATIENT);
     assertThat(port.call("GET /", "", "x: " + "x".repeat(80 << 10)).status()).isEqualTo(431);
     assertThat(port.call("GET /", "", "a:\r\n".repeat(1_000) + "a:").status()).isEqualTo(431);
-    assertThat(port.call("GET /metrics?%zz", "").status()).isEqualTo(400);
+    assertThat(port.call("GET /v1/topics/t/records?%zz", "").status()).isEqualTo(400);
     for (String request :
         List.of(
             "hello\r\n\r\n",

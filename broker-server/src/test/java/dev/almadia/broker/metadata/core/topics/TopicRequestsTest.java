@@ -54,8 +54,8 @@ class TopicRequestsTest {
 
   @Test
   void theLengthOfANameIsBoundedAndSoIsWhatIsSaidOfALongOne() {
-    assertThat(refusal(topic("x".repeat(200), 1))).isNull();
-    assertThat(refusal(topic("x".repeat(201), 1))).isNotNull();
+    assertThat(refusal(topic("x".repeat(249), 1))).isNull();
+    assertThat(refusal(topic("x".repeat(250), 1))).isNotNull();
     BrokerError million = refusal(topic("\u001b".repeat(1_000_000), 1));
     assertThat(million.message().length()).isLessThan(600);
     assertThat(million.metadata().toString().length()).isLessThan(600);
@@ -84,10 +84,10 @@ class TopicRequestsTest {
   @Test
   void configsAndLabelsHaveLimits() {
     Topic good = topic("new", 1);
-    for (long bytes : new long[] {-1, 1, 1023, (3 << 20) + 1, Long.MAX_VALUE}) {
+    for (long bytes : new long[] {-1, 1, 1023, (10 << 20) + 1, Long.MAX_VALUE}) {
       assertThat(refusal(good.toBuilder().setConfig(batchBytes(bytes)).build())).isNotNull();
     }
-    for (long bytes : new long[] {0, 1024, 3 << 20}) {
+    for (long bytes : new long[] {0, 1024, 10 << 20}) {
       assertThat(refusal(good.toBuilder().setConfig(batchBytes(bytes)).build())).isNull();
     }
     assertThat(
