@@ -53,7 +53,7 @@ ADVICE = {
     "COMMIT_STALE": "discard your pending records of the partition; to set offsets manually, use `almadia groups seek`",
     "GROUP_LIMIT": "delete groups that nobody uses (`almadia groups list`), or use fewer members",
     "DATA_PUT_BACK": "start the other brokers; if they have all its data, the broker sets the old state aside and copies from them",
-    "VERSION_TOO_OLD": "install the named version or a later one there; its data directory stays as it is",
+    "VERSION_TOO_OLD": "install the named version or a later one on that broker; its data directory stays as it is. If a client gave the reason, upgrade the brokers first",
     "TRANSACTION_EXPIRED": "do the work again in a new transaction, with a longer timeout if it needs one",
     "TRANSACTION_FENCED": "stop this instance; if both are meant to run, give them different producer ids",
     "TRANSACTION_OVER": "if it is aborted, do the work again in a new transaction; if it is committed, the first commit stands",

@@ -281,9 +281,8 @@ class ClusterServiceServicer(object):
 
     def UnsafeRecover(self, request, context):
         """Gives up lost disks, and lets the surviving replicas continue where a majority is permanently
-        lost. Loses data. With the feature "disk-recovery", a partition without a survivor is restored
-        from the object store, or starts empty. A broker that waits on a new disk answers
-        BROKER_STARTING: call another one.
+        lost. Loses data. A partition without a survivor is restored from the object store, or starts
+        empty. A broker that waits on a new disk answers BROKER_STARTING: call another one.
 
         Access: CLUSTER_ADMINISTER
         """
@@ -295,8 +294,7 @@ class ClusterServiceServicer(object):
         """Restores one partition from the object store, after all its replicas are lost for good. The
         topic and its other partitions stay. Records that were not uploaded are lost, and their offsets
         are given out again. Fails with QUORUM_AT_RISK while a replica may have data: a disk counts as
-        lost once UnsafeRecover has given it up, or its broker has returned with another one. Needs the
-        feature "partition-restores".
+        lost once UnsafeRecover has given it up, or its broker has returned with another one.
 
         Access: CLUSTER_ADMINISTER
         """
@@ -307,8 +305,7 @@ class ClusterServiceServicer(object):
     def GiveUpBatches(self, request, context):
         """Gives up the damaged batches of a partition that no replica can read. Loses their records, and
         readers are told so. All other records keep their offsets. Each call reads the damaged places
-        again on every replica, and fails with QUORUM_AT_RISK while one does not answer. Needs the
-        feature "lost-batches".
+        again on every replica, and fails with QUORUM_AT_RISK while one does not answer.
 
         Access: CLUSTER_ADMINISTER
         """

@@ -63,7 +63,7 @@ class ConsumerServiceServicer(object):
 
     def FetchPartitions(self, request, context):
         """Reads several partitions that this broker leads, waiting until one of them has records. Unlike
-        the other calls, it is not forwarded. Brokers before 0.6.0 answer UNIMPLEMENTED.
+        the other calls, it is not forwarded.
 
         Access: TOPIC_READ on partitions.topic
         Access: TOPIC_READ if nothing is named
@@ -107,9 +107,9 @@ class ConsumerServiceServicer(object):
 
     def GetLatest(self, request, context):
         """Reads the newest record of a key in a compacted topic (NOT_COMPACTED). It is linearizable: it
-        sees every write that was acknowledged before the call. Needs the feature "segments". From the
-        feature "key-search" on, it asks all partitions, and fails unless all answer. The record or
-        tombstone with the latest append time wins.
+        sees every write that was acknowledged before the call. From the feature "key-search" on, it
+        asks all partitions, and fails unless all answer. The record or tombstone with the latest
+        append time wins.
 
         Access: TOPIC_READ on topic
         Access: nothing on key

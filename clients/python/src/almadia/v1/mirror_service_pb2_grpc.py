@@ -9,7 +9,7 @@ class MirrorServiceStub(object):
     """A mirror copies topics of another cluster, its source, with the same offsets. The source speaks
     Kafka's protocol. A mirrored topic is read-only until it is promoted.
 
-    Any broker takes any call. Changes need the feature "mirrors".
+    Any broker takes any call.
     """
 
     def __init__(self, channel):
@@ -59,7 +59,7 @@ class MirrorServiceServicer(object):
     """A mirror copies topics of another cluster, its source, with the same offsets. The source speaks
     Kafka's protocol. A mirrored topic is read-only until it is promoted.
 
-    Any broker takes any call. Changes need the feature "mirrors".
+    Any broker takes any call.
     """
 
     def CreateMirror(self, request, context):
@@ -177,7 +177,7 @@ class MirrorService(object):
     """A mirror copies topics of another cluster, its source, with the same offsets. The source speaks
     Kafka's protocol. A mirrored topic is read-only until it is promoted.
 
-    Any broker takes any call. Changes need the feature "mirrors".
+    Any broker takes any call.
     """
 
     @staticmethod

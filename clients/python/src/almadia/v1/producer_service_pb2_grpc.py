@@ -141,7 +141,7 @@ class ProducerServiceServicer(object):
         """Makes a topic's partitions forget named producers. Their records stay. A deleted name is new
         afterwards, so its next opening finds no sequences. An instance that was opened before gets
         UNKNOWN_PRODUCER_EPOCH. A producer with a write or an opening in flight is kept. A failed call
-        may have reached some partitions, so repeat it. Needs the feature "producer-deletion".
+        may have reached some partitions, so repeat it.
 
         Access: TOPIC_MANAGE on topic
         Access: PRODUCER_USE on producers.producer_id
@@ -153,7 +153,6 @@ class ProducerServiceServicer(object):
     def GetRecordRules(self, request, context):
         """Tells what a topic does with record ids and with the header almadia-deliver-at, so that a producer
         can warn of those that have no effect. It sees all earlier changes, through any broker.
-        Brokers of 0.3.0 answer UNIMPLEMENTED.
 
         Access: TOPIC_WRITE on topic
         """

@@ -12,7 +12,7 @@ class QueueServiceStub(object):
     A record is delivered until it is accepted, dead, or lost to a retention that was set. One worker
     holds it at a time. Leases survive a failover. Queue groups and consumer groups have separate names.
 
-    Any broker takes any call. The cluster needs the feature "queues".
+    Any broker takes any call.
     """
 
     def __init__(self, channel):
@@ -95,7 +95,7 @@ class QueueServiceServicer(object):
     A record is delivered until it is accepted, dead, or lost to a retention that was set. One worker
     holds it at a time. Leases survive a failover. Queue groups and consumer groups have separate names.
 
-    Any broker takes any call. The cluster needs the feature "queues".
+    Any broker takes any call.
     """
 
     def Receive(self, request, context):
@@ -323,7 +323,7 @@ class QueueService(object):
     A record is delivered until it is accepted, dead, or lost to a retention that was set. One worker
     holds it at a time. Leases survive a failover. Queue groups and consumer groups have separate names.
 
-    Any broker takes any call. The cluster needs the feature "queues".
+    Any broker takes any call.
     """
 
     @staticmethod

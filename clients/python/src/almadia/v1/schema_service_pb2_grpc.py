@@ -8,8 +8,7 @@ from almadia.v1 import schema_service_pb2 as almadia_dot_v1_dot_schema__service_
 class SchemaServiceStub(object):
     """The schema registry. A schema has one id for ever, and a subject lists schemas as its versions.
 
-    Any broker takes any call, and sees every change that was acknowledged before the call. Changes need
-    the feature "schemas".
+    Any broker takes any call, and sees every change that was acknowledged before the call.
 
     The subjects TOPIC-key and TOPIC-value have the rights of their topic: describe to read, write to
     register, and manage to delete or configure. Any principal reads other subjects, and changes them
@@ -92,8 +91,7 @@ class SchemaServiceStub(object):
 class SchemaServiceServicer(object):
     """The schema registry. A schema has one id for ever, and a subject lists schemas as its versions.
 
-    Any broker takes any call, and sees every change that was acknowledged before the call. Changes need
-    the feature "schemas".
+    Any broker takes any call, and sees every change that was acknowledged before the call.
 
     The subjects TOPIC-key and TOPIC-value have the rights of their topic: describe to read, write to
     register, and manage to delete or configure. Any principal reads other subjects, and changes them
@@ -311,8 +309,7 @@ def add_SchemaServiceServicer_to_server(servicer, server):
 class SchemaService(object):
     """The schema registry. A schema has one id for ever, and a subject lists schemas as its versions.
 
-    Any broker takes any call, and sees every change that was acknowledged before the call. Changes need
-    the feature "schemas".
+    Any broker takes any call, and sees every change that was acknowledged before the call.
 
     The subjects TOPIC-key and TOPIC-value have the rights of their topic: describe to read, write to
     register, and manage to delete or configure. Any principal reads other subjects, and changes them

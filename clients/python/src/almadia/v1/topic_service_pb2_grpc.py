@@ -108,8 +108,7 @@ class TopicServiceServicer(object):
 
     def RestoreCluster(self, request, context):
         """Creates the topics, access rules and consumer offsets of another cluster from the object store,
-        with all uploaded records. It can be repeated, and then adds what is missing. Needs the feature
-        "object-store".
+        with all uploaded records. It can be repeated, and then adds what is missing.
 
         Access: CLUSTER_ADMINISTER
         """
@@ -119,7 +118,7 @@ class TopicServiceServicer(object):
 
     def MarkObjectStore(self, request, context):
         """Makes the brokers' object store this cluster's, after it has lost both copies of the marker.
-        The brokers then upload again what they still have. Needs the feature "object-store".
+        The brokers then upload again what they still have.
 
         Access: CLUSTER_ADMINISTER
         """
@@ -129,7 +128,7 @@ class TopicServiceServicer(object):
 
     def DiscardOtherHistories(self, request, context):
         """Deletes the objects that another copy of this cluster's data directories has written, except
-        those that a restored topic still reads. It can be repeated. Needs the feature "object-store".
+        those that a restored topic still reads. It can be repeated.
 
         Access: CLUSTER_ADMINISTER
         """
@@ -175,8 +174,7 @@ class TopicServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def UpdateTopicDefaults(self, request, context):
-        """Changes the defaults that new topics take. Existing topics stay as they are. Needs the feature
-        "topic-defaults".
+        """Changes the defaults that new topics take. Existing topics stay as they are.
 
         Access: CLUSTER_OPERATE
         """

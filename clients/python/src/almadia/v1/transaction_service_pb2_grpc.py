@@ -13,7 +13,7 @@ class TransactionServiceStub(object):
     receipts that count. Staged records without a receipt in the commit never appear, so a staged write
     may be sent again as often as needed. An open transaction delays no reader and no writer.
 
-    Any broker takes any call. The cluster needs the feature "transactions".
+    Any broker takes any call.
     """
 
     def __init__(self, channel):
@@ -77,7 +77,7 @@ class TransactionServiceServicer(object):
     receipts that count. Staged records without a receipt in the commit never appear, so a staged write
     may be sent again as often as needed. An open transaction delays no reader and no writer.
 
-    Any broker takes any call. The cluster needs the feature "transactions".
+    Any broker takes any call.
     """
 
     def BeginTransaction(self, request, context):
@@ -161,8 +161,8 @@ class TransactionServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ListProducerNotes(self, request, context):
-        """Lists the producers' last committed notes, without fencing anyone. The records that were committed with a
-        note are readable before it is listed. Needs the feature "whole-mirrors".
+        """Lists the producers' last committed notes, without fencing anyone. The records that were
+        committed with a note are readable before it is listed.
 
         Access: PRODUCER_DESCRIBE or TOPIC_WRITE or CLUSTER_DESCRIBE
         """
@@ -171,8 +171,8 @@ class TransactionServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ListTransactionalProducers(self, request, context):
-        """Lists the producers that BeginTransaction has named, with or without a note. Kafka's transactional ids
-        are not among them. Needs the feature "producer-deletion".
+        """Lists the producers that BeginTransaction has named, with or without a note. Kafka's
+        transactional ids are not among them.
 
         Access: PRODUCER_DESCRIBE or TOPIC_WRITE or CLUSTER_DESCRIBE
         """
@@ -181,9 +181,8 @@ class TransactionServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def DeleteTransactionalProducers(self, request, context):
-        """Forgets such producers, with their notes. A deleted name is new afterwards, and its running instance
-        gets TRANSACTION_FENCED. A failed call may have deleted some of them, so repeat it. Needs the feature
-        "producer-deletion".
+        """Forgets such producers, with their notes. A deleted name is new afterwards, and its running
+        instance gets TRANSACTION_FENCED. A failed call may have deleted some of them, so repeat it.
 
         Access: PRODUCER_MANAGE on producers.producer_id
         Access: PRODUCER_MANAGE if nothing is named
@@ -255,7 +254,7 @@ class TransactionService(object):
     receipts that count. Staged records without a receipt in the commit never appear, so a staged write
     may be sent again as often as needed. An open transaction delays no reader and no writer.
 
-    Any broker takes any call. The cluster needs the feature "transactions".
+    Any broker takes any call.
     """
 
     @staticmethod

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What Kafka's admin APIs need besides the public services. The caller checks permissions. Any
@@ -67,8 +66,8 @@ public final class KafkaAdminCalls {
     missingTopics.add(topics, clientId, context.nanoTime());
   }
 
-  /** The ids of a Raft group's in-sync replicas; null if its leader is too old to tell. */
-  public @Nullable List<Integer> inSyncOf(long raftGroupId) {
+  /** The ids of a Raft group's in-sync replicas; empty until this broker has heard of a leader. */
+  public List<Integer> inSyncOf(long raftGroupId) {
     return router.inSyncOf(raftGroupId);
   }
 

@@ -12,7 +12,7 @@ public final class Version {
 
   private Version() {}
 
-  /** Its number and the commit that it was built from, such as 0.2.0+1a2b3c4. */
+  /** Its number and the commit that it was built from, such as 1.2.0+1a2b3c4. */
   public static String current() {
     return CURRENT;
   }

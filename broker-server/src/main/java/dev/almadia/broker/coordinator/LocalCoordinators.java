@@ -13,6 +13,7 @@ import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.core.Failures;
 import dev.almadia.broker.core.SafeText;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.partition.core.record.KafkaChecks;
 import dev.almadia.broker.partition.produce.KafkaConfirmations;
@@ -144,6 +145,9 @@ final class LocalCoordinators implements CoordinatorMachines.Events {
 
   /** Runs the reconciler on the shard thread, through a proposal that appends nothing. */
   private void reconcile(ActiveCoordinator coordinator) {
+    if (!Features.reachesFloor(broker.image())) {
+      return;
+    }
     broker
         .raft()
         .propose(

@@ -33,7 +33,7 @@ public final class NewerVersions {
     return false;
   }
 
-  /** The numbers of a version: 0, 3 and 0 for 0.3.0-SNAPSHOT. */
+  /** The numbers of a version: 1, 3 and 0 for 1.3.0-SNAPSHOT. */
   private static List<Integer> numbersOf(String version) {
     List<Integer> numbers = new ArrayList<>();
     for (String part : version.split("[^0-9]", -1)) {

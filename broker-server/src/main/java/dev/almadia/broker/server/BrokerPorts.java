@@ -155,7 +155,7 @@ final class BrokerPorts {
     caughtUp.put("active", () -> running.image().isActive(config.brokerId()));
     caughtUp.put("caught_up", services.catchUp()::isCaughtUp);
     return new HttpFront.Content(
-        legacy -> new MetricsPage(meters, running.measurements()).scrape(legacy),
+        () -> new MetricsPage(meters, running.measurements()).scrape(),
         Map.of("live", Map.of(), "ready", ready, "caught-up", caughtUp),
         () -> services.forClients().stream().map(servers::forHttp).toList(),
         new HttpSecurity(

@@ -3,6 +3,7 @@ package dev.almadia.client;
 
 import com.google.protobuf.Any;
 import com.google.rpc.ErrorInfo;
+import dev.almadia.v1.AccessServiceGrpc;
 import dev.almadia.v1.ClusterServiceGrpc;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetServerInfoRequest;
@@ -37,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Until one broker has passed, a call waits for its broker's answer to GetServerInfo. It waits
  * in its call credentials. gRPC asks for those once it has a connection, and meanwhile holds the
- * call back without a thread and watches its deadline. Calls of ClusterService never wait, because
- * an operator needs them during an upgrade.
+ * call back without a thread and watches its deadline. Calls of ClusterService and GetSecurity
+ * never wait, because an operator needs them during an upgrade.
  *
  * <p>Only a pass is remembered, so a refused client works once the brokers are upgraded.
  */
@@ -64,7 +65,7 @@ final class VersionCheck {
       @Override
       public <Q, R> ClientCall<Q, R> interceptCall(
           MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        if (hasPassed || ClusterServiceGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+        if (hasPassed || isForUpgrades(method)) {
           return next.newCall(method, options);
         }
         CallCredentials token = options.getCredentials();
@@ -73,6 +74,13 @@ final class VersionCheck {
         return withRefusal(next.newCall(method, options.withCallCredentials(both)));
       }
     };
+  }
+
+  private static boolean isForUpgrades(MethodDescriptor<?, ?> method) {
+    return ClusterServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || method
+            .getFullMethodName()
+            .equals(AccessServiceGrpc.getGetSecurityMethod().getFullMethodName());
   }
 
   /**

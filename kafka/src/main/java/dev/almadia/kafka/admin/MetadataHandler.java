@@ -251,9 +251,7 @@ final class MetadataHandler implements ApiHandler<MetadataRequestData, MetadataR
   }
 
   private void addReplicas(MetadataResponsePartition row, PartitionImage partition) {
-    List<Integer> inSync =
-        PartitionImage.brokersOf(
-            Objects.requireNonNullElse(gate.inSyncOf(partition.raftGroupId()), List.of()));
+    List<Integer> inSync = PartitionImage.brokersOf(gate.inSyncOf(partition.raftGroupId()));
     for (int brokerId : new LinkedHashSet<>(PartitionImage.brokersOf(partition.present()))) {
       int nodeId = cluster.nodeIdOf(brokerId);
       row.replicaNodes().add(nodeId);

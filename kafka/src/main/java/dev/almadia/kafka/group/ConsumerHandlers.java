@@ -140,7 +140,7 @@ final class ConsumerHandlers {
             .setClientHost(context.clientHost());
     // A caller that may read all topics now can be denied one later, while it stays a member.
     if (!context.caller().principal().isEmpty() && !context.shows(Action.UNRESTRICTED, "")) {
-      heartbeat.addAllPrincipals(Principals.listOf(context.caller(), true));
+      heartbeat.addAllPrincipals(Principals.listOf(context.caller()));
     }
     Optional.ofNullable(request.rackId()).ifPresent(heartbeat::setRack);
     Optional.ofNullable(request.subscribedTopicRegex()).ifPresent(heartbeat::setRegex);

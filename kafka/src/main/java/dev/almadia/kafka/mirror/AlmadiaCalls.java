@@ -29,9 +29,6 @@ final class AlmadiaCalls {
   /** Below this feature level, a source hides some of what a mirror must copy. */
   private static final int SOURCE_LEVEL_MIN = 5;
 
-  /** The feature level of 0.6.0, the oldest version that can be a source. */
-  private static final long SOURCE_LEVEL_MIN = 5;
-
   private final SourceCalls calls;
 
   // The client's thread sets it. It stays null while the source is too old.

@@ -145,12 +145,6 @@ public final class PeerDiskPositions {
         (id, before) -> DiskRollbackDetector.advanced(before, synced.runId(), synced.round()));
   }
 
-  /** The last synced round that a peer has told; 0 if none. */
-  public long syncedRoundOf(int brokerId) {
-    DiskPosition position = known.get(brokerId);
-    return position == null ? 0 : position.getSyncedRound();
-  }
-
   /**
    * Checks a peer's disk for a rollback against the position stored here.
    *

@@ -64,6 +64,6 @@ record SessionContext(
         || broker.access().isListedAdmin(caller)) {
       return List.of();
     }
-    return Principals.listOf(caller, true);
+    return Principals.listOf(caller);
   }
 }

@@ -37,8 +37,6 @@ import org.jspecify.annotations.Nullable;
  * Counts the heap of one replica's producers and transactions. As leader, it admits their growth,
  * and evicts through the log when memory is short. Shard thread only, unless a method says
  * otherwise.
- *
- * <p>Nothing is refused before {@link Feature#OWNERS}, because nothing could be freed.
  */
 public final class PartitionMemory {
   /**

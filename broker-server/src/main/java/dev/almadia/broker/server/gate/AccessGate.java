@@ -79,6 +79,7 @@ public final class AccessGate {
       Set.of(
           DataMethods.PRODUCE.getFullMethodName(),
           DataMethods.FETCH.getFullMethodName(),
+          DataMethods.FETCH_PARTITIONS.getFullMethodName(),
           DataMethods.RESOLVE.getFullMethodName());
 
   private static final Set<String> RECORD_CALLS =

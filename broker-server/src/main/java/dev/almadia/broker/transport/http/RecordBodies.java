@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes records of the body and parameters of a POST, and writes them. Steps of the exchange. */
 final class RecordBodies {
+  /** Archives and UTF-16 have a NUL within so many bytes. */
+  private static final int HEAD_BYTES = 16;
+
   static final List<String> PARAMETERS =
       Stream.concat(
               Stream.of("key", "partition", "header", "format", KeptHeaders.PARAMETER),
@@ -144,12 +147,16 @@ final class RecordBodies {
   }
 
   /**
-   * Text becomes UTF-8. Other bytes stay, so one odd log line does not cost a shipper its batch.
+   * Text becomes UTF-8. Other bytes stay, so one odd log line does not cost a shipper its batch. A
+   * body that begins as a binary file does, such as gzip without its header, is refused.
    */
   private static ByteString asUtf8(ByteString body) {
     try {
       return ByteString.readFrom(new TextReader(body.newInput()).asUtf8());
     } catch (BadInputException e) {
+      if (body.substring(0, Math.min(body.size(), HEAD_BYTES)).toStringUtf8().contains("\0")) {
+        throw malformed(0, e.problem());
+      }
       return body;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

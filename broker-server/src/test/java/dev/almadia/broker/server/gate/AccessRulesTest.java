@@ -101,6 +101,7 @@ class AccessRulesTest {
             "HealthQueries",
             "KafkaTransactionCalls",
             "LeaderEndOffsets",
+            "LevelFloor",
             "TransactionSweeper");
   }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -118,6 +119,17 @@ class HttpSendersTest {
     assertThat(post("?format=values", lines).status()).isEqualTo(200);
 
     assertThat(stored()).hasSize(2).last().asString().contains("Y2Fm6Q==");
+  }
+
+  @Test
+  void aCompressedBodyWithoutItsHeaderIsRefused() throws Exception {
+    ByteString.Output packed = ByteString.newOutput();
+    try (var gzip = new GZIPOutputStream(packed)) {
+      gzip.write("tea\n".getBytes(StandardCharsets.UTF_8));
+    }
+
+    assertThat(post("?format=values", packed.toByteString()).text()).contains("it is not text");
+    assertThat(stored()).isEmpty();
   }
 
   @Test

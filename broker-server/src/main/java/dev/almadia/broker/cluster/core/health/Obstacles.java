@@ -223,16 +223,6 @@ public final class Obstacles {
         noLeaderHint(others));
   }
 
-  /** A broker up to 0.3.0 gives only this text, which begins with its name. */
-  public static Obstacle ofText(String refusal) {
-    return Obstacle.newBuilder()
-        .setCode(STARTING)
-        .setMessage(refusal.substring(0, 1).toLowerCase(Locale.ROOT) + refusal.substring(1))
-        .setHint(
-            "wait; if this persists, make sure that a majority of the brokers run and reach each other")
-        .build();
-  }
-
   /** A partition has no leader, and a replica of it is on a former disk. */
   public static Obstacle ofFormerDisk(int brokerId, String partition) {
     return of(

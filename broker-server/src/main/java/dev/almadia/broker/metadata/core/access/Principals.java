@@ -43,17 +43,11 @@ public final class Principals {
     return "key:" + name;
   }
 
-  /**
-   * A caller as a group's coordinator stores it: its principal, and then its groups.
-   *
-   * @param hasFullAcls whether its subject and host follow, which needs feature level 3
-   */
-  public static List<String> listOf(Caller caller, boolean hasFullAcls) {
+  /** A caller as a group's coordinator stores it: its principal, groups, subject and host. */
+  public static List<String> listOf(Caller caller) {
     List<String> all = new ArrayList<>(List.of(caller.principal()));
     all.addAll(caller.groups());
-    if (hasFullAcls) {
-      all.addAll(List.of(SUBJECT + caller.subject(), HOST + caller.host()));
-    }
+    all.addAll(List.of(SUBJECT + caller.subject(), HOST + caller.host()));
     return all;
   }
 

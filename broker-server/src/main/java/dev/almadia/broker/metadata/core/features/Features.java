@@ -9,9 +9,73 @@ import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.v1.ErrorReason;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Tells which features a cluster has enabled. */
 public final class Features {
+  /**
+   * The features up to the floor have no gates. Clients of the previous release look for these
+   * names.
+   */
+  private static final List<String> UNGATED =
+      List.of(
+          "reset-request-ids",
+          "log-time-correction",
+          "transactions",
+          "security",
+          "topic-growth",
+          "kafka",
+          "payload-files",
+          "large-states",
+          "large-batches",
+          "segments",
+          "kafka-transactions",
+          "kafka-consumer-protocol",
+          "passwords",
+          "acls",
+          "sleeping-groups",
+          "metadata-checkpoints",
+          "object-store",
+          "queues",
+          "move-preconditions",
+          "unique-topic-ids",
+          "full-acls",
+          "unfinished-passes",
+          "pinned-restores",
+          "lineage",
+          "index-checksums",
+          "partition-restores",
+          "long-configs",
+          "negative-offsets",
+          "long-names",
+          "job-control",
+          "numbered-record-ids",
+          "metadata-rebuilds",
+          "queue-backups",
+          "disk-recovery",
+          "skipped-ids",
+          "rebuilds",
+          "returning-disks",
+          "schemas",
+          "mirrors",
+          "entry-repairs",
+          "lost-batches",
+          "readonly-override",
+          "confluent-framing",
+          "whole-mirrors",
+          "quota-defaults",
+          "owners",
+          "give-backs",
+          "subscription-starts",
+          "group-expiry",
+          "producer-deletion",
+          "replaced-ids",
+          "compressed-catalogs",
+          "manifest-pages",
+          "adopted-settings",
+          "kafka-listeners",
+          "topic-defaults");
+
   private Features() {}
 
   /**
@@ -28,18 +92,12 @@ public final class Features {
 
   /** The names of the enabled features. */
   public static List<String> namesOf(MetadataImage image) {
-    return Arrays.stream(Feature.values())
-        .filter(feature -> isUsed(feature, image))
-        .map(Feature::apiName)
+    return Stream.concat(
+            reachesFloor(image) ? UNGATED.stream() : Stream.empty(),
+            Arrays.stream(Feature.values())
+                .filter(feature -> isUsed(feature, image))
+                .map(Feature::apiName))
         .toList();
-  }
-
-  /**
-   * Refuses while a broker is too old for the feature, because as the leader it could not say why.
-   * Otherwise the leader decides: it is the first to know that the upgrade is finished.
-   */
-  public static Decision<Ok> checkBeforeForwarding(Feature feature, MetadataImage image) {
-    return image.brokersBelow(feature.level()).isEmpty() ? Decision.ok() : check(feature, image);
   }
 
   /**

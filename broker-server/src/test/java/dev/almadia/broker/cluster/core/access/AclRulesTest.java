@@ -145,7 +145,7 @@ class AclRulesTest {
     assertThat(List.of(reads(ANN, "t"), reads(ANN.at("11.0.0.7"), "secret"))).containsOnly(true);
     assertThat(may(ANN, PERMISSION_TOPIC_MANAGE, "DeleteTopic", "t")).isFalse();
     assertThat(image.access().allowsAny(ANN, PERMISSION_TOPIC_READ)).isTrue();
-    assertThat(reads(Principals.callerOf(Principals.listOf(ANN, true)), "secret")).isFalse();
+    assertThat(reads(Principals.callerOf(Principals.listOf(ANN)), "secret")).isFalse();
     assertThat(AccessImage.EMPTY.apply(image.access().revision(), image.access().asChange()))
         .as("as checkpoints and backups hold it")
         .isEqualTo(image.access());
