@@ -19,9 +19,12 @@ import dev.almadia.v1.GetTopicRequest;
 import dev.almadia.v1.GetTopicResponse;
 import dev.almadia.v1.ListPartitionsRequest;
 import dev.almadia.v1.ListPartitionsResponse;
+import dev.almadia.v1.ListQueueGroupsRequest;
+import dev.almadia.v1.ListQueueGroupsResponse;
 import dev.almadia.v1.ListTopicsRequest;
 import dev.almadia.v1.ListTopicsResponse;
 import dev.almadia.v1.Partition;
+import dev.almadia.v1.QueueServiceGrpc;
 import dev.almadia.v1.ReplicaDigest;
 import dev.almadia.v1.ReplicaRole;
 import dev.almadia.v1.ReplicaState;
@@ -77,6 +80,7 @@ public final class FakeCluster implements AutoCloseable {
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Topics())
             .addService(new Access())
+            .addService(new Queues())
             .addService(membership)
             .addService(groups)
             .addService(log.producerService())
@@ -151,6 +155,16 @@ public final class FakeCluster implements AutoCloseable {
   static <T> void answer(StreamObserver<T> out, T message) {
     out.onNext(message);
     out.onCompleted();
+  }
+
+  /** The fake cluster has no queue groups. */
+  private static final class Queues extends QueueServiceGrpc.QueueServiceImplBase {
+    @Override
+    public void listQueueGroups(
+        ListQueueGroupsRequest request, StreamObserver<ListQueueGroupsResponse> out) {
+      out.onNext(ListQueueGroupsResponse.getDefaultInstance());
+      out.onCompleted();
+    }
   }
 
   private final class Topics extends TopicServiceGrpc.TopicServiceImplBase {
