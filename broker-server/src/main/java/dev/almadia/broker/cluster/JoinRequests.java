@@ -62,7 +62,8 @@ final class JoinRequests {
     if (known == null || known.incarnation().equals(broker.getIncarnation())) {
       return Decision.accept(commandOf(broker));
     }
-    return Features.reachesFloor(image)
+    // A disk that was given up cannot register again, and its replacement needs no checks.
+    return Features.reachesFloor(image) || image.wasGivenUp(brokerId, known.incarnation())
         ? checkOtherDisk(image, known, broker).then(ok -> Decision.accept(commandOf(broker)))
         : excuse(known);
   }

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.OperationKind;
 import dev.almadia.broker.metadata.core.features.FeatureLevels;
 import dev.almadia.broker.server.RunningBroker;
+import dev.almadia.internal.v1.MetadataCommand;
+import dev.almadia.internal.v1.OperationRecord;
+import dev.almadia.internal.v1.StartRecovery;
 import dev.almadia.simulation.kernel.SimRandom;
 import java.util.List;
 import java.util.Objects;
@@ -79,6 +83,30 @@ class FloorTest {
         .isTrue();
     MetadataImage replaced = cluster.image();
     assertThat(replaced.featureLevel()).isEqualTo(FeatureLevels.OLDEST);
+    assertServesAtTheFloor();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, FeatureLevels.OLDEST - 1})
+  void anEmptyBrokerReplacesOneWhoseDiskARecoveryHasGivenUp(int level) {
+    upgradeTwoFrom(level);
+    String lostDisk = cluster.image().brokers().get(3).incarnation();
+    MetadataCommand recovery =
+        MetadataCommand.newBuilder()
+            .setStartRecovery(
+                StartRecovery.newBuilder()
+                    .addLostBrokerIds(3)
+                    .setOperation(
+                        OperationRecord.newBuilder().setKind(OperationKind.RECOVER.apiName())))
+            .build();
+    int leader = running(1).router().leaderOf(MetadataImage.METADATA_GROUP).brokerId();
+    var _ = running(leader).proposeMetadata(recovery);
+    assertThat(cluster.runUntil(30_000, () -> cluster.image().wasGivenUp(3, lostDisk))).isTrue();
+
+    cluster.broker(3).loseDisk();
+    cluster.broker(3).start();
+
+    assertThat(cluster.runUntil(30_000, () -> running(1).isReady())).isTrue();
     assertServesAtTheFloor();
   }
 }
