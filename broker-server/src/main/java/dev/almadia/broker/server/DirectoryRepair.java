@@ -75,7 +75,6 @@ public final class DirectoryRepair implements AutoCloseable {
    */
   public static DirectoryRepair open(Path path, boolean isTrial) {
     DirectoryRepair first = open(path, isTrial, GapFiller.none());
-    // Only the salvaged metadata tells the feature level.
     Set<Long> cut =
         first.plan.replicas().stream()
             .filter(one ->

@@ -312,7 +312,7 @@ final class Membership implements Readiness.Facts, AutoCloseable {
   /** Whether this broker must give up its leaderships while it keeps running. */
   boolean isDrained() {
     BrokerImage known = broker.image().brokers().get(config.brokerId());
-    boolean needsUpgrade = unsupported.metadataProblem() != null;
+    boolean needsUpgrade = unsupported.metadataProblem() != null || floor.leavesServingToOthers();
     // Kafka's clients must use a partition's leader, so they can only follow the leadership.
     boolean lacksAccess = partitions.isCaughtUp() && broker.accessWatch().isBehind();
     return (needsUpgrade || lacksAccess || (known != null && !known.isActive()))

@@ -4,6 +4,7 @@ package dev.almadia.broker.cluster.core;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.frozen.FrozenLevels;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
 import dev.almadia.internal.v1.LostReplica;
@@ -323,6 +324,10 @@ public record RaftGroupRecovery(
           + lostSegments()
           + (placed == null && best.report().getCommitIndex() < best.report().getLastIndex()
               ? "; this plan may lack the newest partitions, so recover again if one stays without a leader"
+              : "")
+          + (raftGroupId == MetadataImage.METADATA_GROUP
+                  && disks.image().featureLevel() < FrozenLevels.SKIPPED_IDS
+              ? "; below feature level 3, its etags and ids are given again"
               : "");
     }
 

@@ -85,6 +85,11 @@ public final class LevelFloor {
     return !image.clusterId().isEmpty() && !Features.reachesFloor(image);
   }
 
+  /** Whether brokers of the previous release serve while this one cannot. Any thread. */
+  public boolean leavesServingToOthers() {
+    return isKnownBelow() && parts.peerLevels().containsValue(FeatureLevels.OLDEST);
+  }
+
   public void turn() {
     Obstacle obstacle = obstacle();
     if (obstacle == null || !pause.isExpired()) {
