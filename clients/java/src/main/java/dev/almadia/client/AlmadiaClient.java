@@ -2,11 +2,14 @@
 package dev.almadia.client;
 
 import dev.almadia.internal.v1.OpaqueProduceRequest;
+import dev.almadia.v1.Latest;
+import dev.almadia.v1.Position;
 import dev.almadia.v1.ProduceRequest;
 import dev.almadia.v1.ProduceResponse;
 import dev.almadia.v1.ProducerServiceGrpc;
 import dev.almadia.v1.Record;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -193,8 +196,21 @@ public final class AlmadiaClient implements AutoCloseable {
     return Transaction.begin(transactionCalls, wanted);
   }
 
+  private int partitionsOf(String topic) {
+    try {
+      return admin().getTopic(topic).getPartitions();
+    } catch (AlmadiaException e) {
+      if (e.code() != Status.Code.NOT_FOUND) {
+        throw e;
+      }
+      // A broker that creates topics at their first use does so in this call.
+      Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+      return admin().resolveOffsets(topic, List.of(), latest).size();
+    }
+  }
+
   private Producer stagingProducer(ProducerPool.Key key) {
-    int partitions = admin().getTopic(key.topic()).getPartitions();
+    int partitions = partitionsOf(key.topic());
     // The transaction traces its records, whose futures never complete.
     Producer producer = producer(key.topic(), key.options(), SafeTracer.NONE, null);
     producer.core().setPartitions(partitions);
