@@ -46,17 +46,7 @@ final class StartRules {
   private static void checkVolume(BrokerConfig config, DirectoryPreview directory)
       throws StartupException {
     Path marker = config.volumeMarker();
-    if (marker == null) {
-      return;
-    }
-    Path folder = marker.toAbsolutePath().getParent();
-    if (folder != null && Files.notExists(folder)) {
-      throw new StartupException(
-          "the directory "
-              + folder
-              + " does not exist: create it, or set volume-marker to a file in a directory that the broker may write to");
-    }
-    if (!directory.isUsed() && !Files.notExists(marker)) {
+    if (marker != null && !directory.isUsed() && !Files.notExists(marker)) {
       throw new StartupException(
           "data directory "
               + config.data()

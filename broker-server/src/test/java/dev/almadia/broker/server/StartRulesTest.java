@@ -133,12 +133,6 @@ class StartRulesTest {
   }
 
   @Test
-  void aMarkerInAMissingDirectoryIsRefusedBeforeTheStart() {
-    assertRefused("does not exist: create it", "volume-marker=" + folder.resolve("missing/marker"));
-    assertThat(folder).isEmptyDirectory();
-  }
-
-  @Test
   void aMarkerInTheDataDirectoryIsRefused() {
     assertThatThrownBy(() -> config("volume-marker=" + data.resolve("marker")))
         .hasMessageContaining("is in the data directory");
