@@ -38,7 +38,7 @@ public final class SteadyWriters implements AutoCloseable {
   /** Answers of unary calls that may be missing at one time, for each broker. */
   private static final int PROBES_UNDER_WAY_MAX = 1_000;
 
-  /** The report lists this many failures, and only counts the rest. */
+  /** The report lists this many failed writes and as many failed probes, and counts the rest. */
   private static final int FAILURES_KEPT_MAX = 1_000;
 
   /** Longer than a broker looks for a leader, so that its own answer arrives. */
@@ -227,8 +227,7 @@ public final class SteadyWriters implements AutoCloseable {
 
   private void fail(Sent sent, boolean isProbe, String where, AlmadiaException failure) {
     sent.begun().complete(produce -> failed(produce, failure));
-    long _ = (isProbe ? failedProbes : failed).incrementAndGet();
-    if (failures.size() < FAILURES_KEPT_MAX) {
+    if ((isProbe ? failedProbes : failed).incrementAndGet() <= FAILURES_KEPT_MAX) {
       String reason = failure.reason().isEmpty() ? failure.code().name() : failure.reason();
       String text = reason + ": " + String.valueOf(failure.getMessage());
       failures.add(
@@ -261,7 +260,7 @@ public final class SteadyWriters implements AutoCloseable {
     return isDone;
   }
 
-  /** The first thousand failures. */
+  /** The first thousand failed writes, and the first thousand failed probes. */
   public List<Failure> failures() {
     synchronized (failures) {
       return List.copyOf(failures);
