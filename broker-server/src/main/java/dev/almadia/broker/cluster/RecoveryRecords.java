@@ -95,7 +95,7 @@ final class RecoveryRecords {
                 RecordRecoveryResponse.newBuilder()
                     .setOperationId(command.hasStartRecovery() ? index : 0)
                     .build(),
-            (image, answer) -> shows(image, answer.getOperationId())));
+            (image, answer) -> image.revision() >= answer.getOperationId()));
   }
 
   /** A lost disk may have returned since the plan, and may not have registered yet. */
@@ -120,9 +120,5 @@ final class RecoveryRecords {
     return request.hasStart()
         ? command.setStartRecovery(request.getStart()).build()
         : command.setNoteForced(request.getNote()).build();
-  }
-
-  private static boolean shows(MetadataImage image, long operationId) {
-    return operationId == 0 || image.revision() >= operationId;
   }
 }
