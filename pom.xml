@@ -28,6 +28,7 @@
     <module>kafka</module>
     <module>clients/java</module>
     <module>clients/testkit</module>
+    <module>clients/spring</module>
     <module>testing/history</module>
     <module>testing/simulation</module>
     <module>testing/chaos</module>
@@ -50,8 +51,9 @@
          so prove every change with a build into an empty local repository (-Dmaven.repo.local=DIR). -->
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- Protobuf refuses stubs that are newer than its runtime, and an application may choose that runtime. -->
-    <protoc.version>4.36.1</protoc.version>
+    <!-- Protobuf refuses stubs that are newer than its runtime, and an application chooses that runtime. This is the oldest supported one.
+         Stubs of Protobuf 3 would run on more, but with a runtime of version 4 each of their messages allocates a set of extensions. -->
+    <protoc.version>4.33.2</protoc.version>
     <netty.version>4.2.22.Final</netty.version>
     <!-- RocksManifest, ManifestChange, TableFile, TableBlocks and their helpers in storage parse RocksDB's internal formats.
          So a new version needs the whole damage sweep (docs/damage-sweep.md). -->
