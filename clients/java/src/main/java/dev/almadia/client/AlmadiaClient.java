@@ -228,9 +228,26 @@ public final class AlmadiaClient implements AutoCloseable {
    */
   public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted, TransactionOptions results) {
     return new ExactlyOnceConsumer(
-        context(wanted.withExactlyOnce(), true),
-        transactionCalls,
-        results.withGroup(wanted.membership().getGroup()));
+        context(wanted.withExactlyOnce(), true), transactionCalls, results, null);
+  }
+
+  /**
+   * Joins a consumer group, and passes records to the handler until the consumer is closed. What
+   * the handler sends to its output is committed exactly once. If it throws, its record comes again
+   * after a backoff, while the other partitions go on.
+   */
+  public ExactlyOnceConsumer exactlyOnce(ConsumerOptions wanted, ExactlyOnceHandler handler) {
+    return exactlyOnce(wanted, TransactionOptions.defaults(), handler);
+  }
+
+  /**
+   * Runs a handler in transactions with this timeout and these producer options. See {@link
+   * #exactlyOnce(ConsumerOptions, ExactlyOnceHandler)}.
+   */
+  public ExactlyOnceConsumer exactlyOnce(
+      ConsumerOptions wanted, TransactionOptions results, ExactlyOnceHandler handler) {
+    return ExactlyOnceConsumer.run(
+        context(wanted.withExactlyOnce(), true), transactionCalls, results, handler);
   }
 
   /** Subscribes with the default options. See {@link #subscribe(String, List, ReadOptions)}. */
@@ -245,7 +262,7 @@ public final class AlmadiaClient implements AutoCloseable {
 
   /** Joins a consumer group, and passes records to the handler until the consumer is closed. */
   public GroupConsumer consumer(ConsumerOptions wanted, RecordHandler handler) {
-    return GroupConsumer.open(context(wanted, false), handler);
+    return GroupConsumer.run(context(wanted, false), handler);
   }
 
   /** Returns the plain calls on a queue group's topic. */
@@ -258,7 +275,7 @@ public final class AlmadiaClient implements AutoCloseable {
     QueueClient queue = queue(wanted.group(), wanted.topic());
     return Worker.start(
         new Worker.Context(queue, timer, brokers.clock(), tracer, output, members),
-        wanted,
+        options.withListener(wanted),
         handler);
   }
 

@@ -161,6 +161,11 @@ public final class ClientOptions {
     return values.consumerListener;
   }
 
+  /** The listener for workers that have none of their own. */
+  public WorkerListener workerListener() {
+    return values.workerListener;
+  }
+
   /** The tracer of all producers, transactions and consumers. */
   public ClientTracer tracer() {
     return values.tracer;
@@ -201,6 +206,13 @@ public final class ClientOptions {
         : options;
   }
 
+  @SuppressWarnings("ReferenceEquality")
+  WorkerOptions withListener(WorkerOptions options) {
+    return options.listener() == WorkerListener.NONE
+        ? options.withListener(values.workerListener)
+        : options;
+  }
+
   /** Builds {@link ClientOptions}. Not thread-safe. */
   public static final class Builder {
     private List<HostAndPort> servers;
@@ -212,6 +224,7 @@ public final class ClientOptions {
     private Duration pingTimeout = Duration.ofSeconds(5);
     private ProducerListener producerListener = ProducerListener.NONE;
     private ConsumerListener consumerListener = ConsumerListener.NONE;
+    private WorkerListener workerListener = WorkerListener.NONE;
     private ClientTracer tracer = ClientTracer.NONE;
     private @Nullable TlsFiles tls;
     private @Nullable TokenSource token;
@@ -230,6 +243,7 @@ public final class ClientOptions {
       this.pingTimeout = other.pingTimeout;
       this.producerListener = other.producerListener;
       this.consumerListener = other.consumerListener;
+      this.workerListener = other.workerListener;
       this.tracer = other.tracer;
       this.tls = other.tls;
       this.token = other.token;
@@ -310,6 +324,15 @@ public final class ClientOptions {
      */
     public Builder consumerListener(ConsumerListener hears) {
       consumerListener = hears;
+      return this;
+    }
+
+    /**
+     * Sets the listener for workers that have none of their own, such as {@code new
+     * WorkerMetrics(registry)}.
+     */
+    public Builder workerListener(WorkerListener hears) {
+      workerListener = hears;
       return this;
     }
 

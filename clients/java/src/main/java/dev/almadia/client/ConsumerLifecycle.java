@@ -43,17 +43,14 @@ final class ConsumerLifecycle implements OpenMembers.Member {
   @SuppressWarnings("UnusedVariable")
   private @Nullable GroupConsumer running;
 
-  ConsumerLifecycle(ConsumerContext context, @Nullable RecordHandler handler) {
+  /** The threads are null for a consumer that the program polls. */
+  ConsumerLifecycle(ConsumerContext context, @Nullable HandlerThreads threads) {
     this.options = withWeakCallbacks(context.options());
     this.tracer = context.tracer();
     this.members = context.members();
     this.membership = new GroupMembership(context, options);
     this.commits = new CommitCalls(membership, options);
-    this.threads =
-        handler == null
-            ? null
-            : new HandlerThreads(
-                membership, commits, options, tracer.around(membership.group(), handler));
+    this.threads = threads;
   }
 
   /** A callback usually refers to its consumer, so only the consumer holds it strongly. */
@@ -97,7 +94,6 @@ final class ConsumerLifecycle implements OpenMembers.Member {
       var unusedToo = CLEANER.register(consumer, this::dropped);
     } else {
       running = consumer;
-      threads.start();
     }
   }
 

@@ -62,6 +62,21 @@ final class ConsumerLog {
         failure);
   }
 
+  void transactionFailed(ConsumedRecord record, Throwable failure) {
+    failures.warn(
+        record.topic() + "/" + record.partition() + failure.getClass(),
+        "a transaction of "
+            + consumer
+            + " failed in "
+            + placeOf(record.topic(), record.partition(), record.offset())
+            + ". The partition waits until a retry succeeds; to skip a record, let the handler return",
+        failure);
+  }
+
+  void turnFailed(Throwable failure) {
+    failures.warn("turn" + failure.getClass(), consumer + " has failed, and tries again", failure);
+  }
+
   void callbackFailed(String name, TopicPartition partition, Throwable failure) {
     failures.warn(
         name + failure.getClass(),

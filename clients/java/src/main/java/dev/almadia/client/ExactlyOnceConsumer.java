@@ -11,11 +11,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,9 @@ import org.slf4j.LoggerFactory;
  *   }
  * }
  * }</pre>
+ *
+ * <p>Instead of that loop, pass an {@link ExactlyOnceHandler} to {@code exactlyOnce}. The consumer
+ * then has a thread of its own, keeps the JVM alive, and is closed when the JVM exits.
  *
  * <p>The output of each record is committed exactly once. The handler may get a record again after
  * a failed transaction, so its other effects may happen twice. After a failure the consumer reopens
@@ -67,13 +71,44 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
   /** A read error that came in the middle of a transaction. The next call throws it. */
   private @Nullable AlmadiaException readFailure;
 
-  ExactlyOnceConsumer(ConsumerContext context, TransactionCalls calls, TransactionOptions output) {
+  /** Null if the program calls {@link #process}. */
+  private final @Nullable TransactionRetries retries;
+
+  /** A handler that throws exceptions of one type. */
+  interface Handler<E extends Exception> {
+    void handle(ConsumedRecord record, TransactionWriter output) throws E;
+  }
+
+  /** The threads are null if the program calls {@link #process}. */
+  ExactlyOnceConsumer(
+      ConsumerContext context,
+      TransactionCalls calls,
+      TransactionOptions output,
+      @Nullable HandlerThreads threads) {
     this.calls = calls;
-    this.output = output;
     this.options = context.options();
+    this.output = output.withGroup(options.membership().getGroup());
     this.tracer = context.tracer();
-    this.consumer = GroupConsumer.open(context, null);
+    this.consumer = GroupConsumer.open(context, threads);
     this.membership = consumer.membership();
+    this.retries = threads == null ? null : new TransactionRetries(membership, options.listener());
+  }
+
+  /** Creates a consumer that runs the handler on a thread of its own. */
+  static ExactlyOnceConsumer run(
+      ConsumerContext context,
+      TransactionCalls calls,
+      TransactionOptions output,
+      ExactlyOnceHandler handler) {
+    if (!context.options().retry()) {
+      throw new IllegalArgumentException(
+          "an exactly-once consumer cannot resume a stopped partition; leave out withRetry(false)");
+    }
+    HandlerThreads threads = new HandlerThreads(context.options().membership().getGroup());
+    ExactlyOnceConsumer running = new ExactlyOnceConsumer(context, calls, output, threads);
+    TransactionRetries retries = Objects.requireNonNull(running.retries);
+    threads.start(1, new TransactionTurns(running, running.membership, threads, retries, handler));
+    return running;
   }
 
   /**
@@ -90,6 +125,13 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
    *     the transaction
    */
   public int process(Duration atMost, BiConsumer<ConsumedRecord, TransactionWriter> handler) {
+    if (retries != null) {
+      throw new IllegalStateException("process is not allowed: the consumer has a handler");
+    }
+    return transact(atMost, handler::accept);
+  }
+
+  <E extends Exception> int transact(Duration atMost, Handler<E> handler) throws E {
     Chunk first = readFailure == null ? take(options.pollRecords(), atMost) : null;
     AlmadiaException failure = readFailure;
     if (failure != null) {
@@ -123,7 +165,8 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
 
   private @Nullable Chunk take(int recordsMax, Duration atMost) {
     try {
-      return membership.take(recordsMax, atMost);
+      Chunk chunk = membership.take(recordsMax, atMost);
+      return chunk == null || retries == null ? chunk : retries.admit(chunk);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (AlmadiaException e) {
@@ -138,22 +181,18 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
     private boolean isCommitted;
     private boolean hasFailedOutput;
 
-    int run(@Nullable Chunk first, BiConsumer<ConsumedRecord, TransactionWriter> handler) {
+    <E extends Exception> int run(@Nullable Chunk first, Handler<E> handler) throws E {
       if (first != null) {
         inputs.add(first.partition());
       }
       TransactionCalls.Handle handle = calls.begin(output);
       StagingWriter writer = calls.writer(handle);
       try {
-        int records =
-            gather(
-                first,
-                record ->
-                    tracer.process(consumer.group(), record, () -> handler.accept(record, writer)));
+        int records = gather(first, handler, writer);
         awaitPlainOutput();
         writer.seal();
         return commit(handle, writer, records);
-      } catch (RuntimeException e) {
+      } catch (Exception e) {
         if (writer.isSealed()) {
           writer.trace().commitEnded(e);
         } else {
@@ -181,14 +220,15 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
           output.producer().deliveryTimeout());
     }
 
-    private int gather(@Nullable Chunk first, Consumer<ConsumedRecord> handler) {
+    private <E extends Exception> int gather(
+        @Nullable Chunk first, Handler<E> handler, StagingWriter writer) throws E {
       long beganNanos = System.nanoTime();
       long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(output.begin().getTimeoutMs());
       long workNanos = timeoutNanos == 0 ? WORK_NANOS : Math.min(WORK_NANOS, timeoutNanos / 4);
       int records = 0;
       Chunk chunk = first;
       while (chunk != null) {
-        records += handle(chunk, handler, beganNanos + workNanos);
+        records += handle(chunk, handler, writer, beganNanos + workNanos);
         boolean isFull =
             records >= options.pollRecords()
                 || inputs.size() >= MemberCommits.COMMIT_MAX
@@ -199,12 +239,14 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
     }
 
     /** Handles at least one record, and returns how many. A revocation ends it early too. */
-    private int handle(Chunk chunk, Consumer<ConsumedRecord> handler, long endNanos) {
+    private <E extends Exception> int handle(
+        Chunk chunk, Handler<E> handler, StagingWriter writer, long endNanos) throws E {
       long startNanos = System.nanoTime();
       inputs.add(chunk.partition());
       int done = 0;
       do {
-        handler.accept(chunk.records().get(done++));
+        ConsumedRecord record = chunk.records().get(done++);
+        tracer.process(consumer.group(), record, () -> handler.handle(record, writer));
       } while (done < chunk.records().size()
           && chunk.partition().isWanted()
           && System.nanoTime() - endNanos < 0);
@@ -264,7 +306,20 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
     return consumer.assignment();
   }
 
-  /** Leaves the group. The partitions are reassigned at once. */
+  /** The partitions that a failure holds up. */
+  public List<TopicPartition> stoppedPartitions() {
+    return consumer.stoppedPartitions();
+  }
+
+  /** See {@link GroupConsumer#ended}. */
+  public CompletableFuture<Void> ended() {
+    return consumer.ended();
+  }
+
+  /**
+   * Leaves the group. The partitions are reassigned at once. A consumer with a handler first gets
+   * up to 20 s to commit its transaction.
+   */
   @Override
   public void close() {
     consumer.close();

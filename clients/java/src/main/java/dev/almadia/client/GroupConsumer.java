@@ -67,14 +67,21 @@ public final class GroupConsumer implements AutoCloseable {
     this.membership = lifecycle.membership;
   }
 
-  /** Creates and starts a consumer. */
-  static GroupConsumer open(ConsumerContext context, @Nullable RecordHandler handler) {
-    if (handler != null) {
-      checkNotExactlyOnce(context.options());
-    }
-    ConsumerLifecycle lifecycle = new ConsumerLifecycle(context, handler);
+  /** Creates a consumer that joins its group. The caller starts the threads, if there are any. */
+  static GroupConsumer open(ConsumerContext context, @Nullable HandlerThreads threads) {
+    ConsumerLifecycle lifecycle = new ConsumerLifecycle(context, threads);
     GroupConsumer consumer = new GroupConsumer(lifecycle, context.options());
     lifecycle.start(consumer);
+    return consumer;
+  }
+
+  /** Creates a consumer that joins its group, and runs the handler. */
+  static GroupConsumer run(ConsumerContext context, RecordHandler handler) {
+    ConsumerOptions options = context.options();
+    checkNotExactlyOnce(options);
+    HandlerThreads threads = new HandlerThreads(options.membership().getGroup());
+    GroupConsumer consumer = open(context, threads);
+    threads.start(options.threads(), new RecordTurns(consumer.lifecycle, threads, handler));
     return consumer;
   }
 

@@ -283,6 +283,11 @@ final class GroupMembership implements ConsumeConnection.Listener {
     locked(held -> held.callEnded(call, null));
   }
 
+  /** Throws the reason if the consumer has ended. */
+  void checkAlive() {
+    locked(held -> checkNotEnded());
+  }
+
   private void checkNotEnded() {
     if (failure != null) {
       // The copy has the caller's own stack trace.

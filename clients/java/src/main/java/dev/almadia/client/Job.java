@@ -60,6 +60,11 @@ public final class Job {
             "");
   }
 
+  /** The queue group. */
+  public String group() {
+    return queue.group();
+  }
+
   /** The record's topic. */
   public String topic() {
     return queue.topic();

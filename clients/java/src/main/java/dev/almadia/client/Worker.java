@@ -331,7 +331,7 @@ public final class Worker implements AutoCloseable {
     Throwable failure = null;
     try {
       if (maybeEnter(job)) {
-        context.tracer().process(options.group(), job.consumed(), () -> job.run(handler));
+        handle(job);
         job.awaitCommit();
       } else {
         job.giveBack();
@@ -347,6 +347,16 @@ public final class Worker implements AutoCloseable {
     boolean unused = Thread.interrupted();
     if (isOwn) {
       finish(job, failure);
+    }
+  }
+
+  private void handle(Job job) throws Exception {
+    log.began(job);
+    long beganNanos = System.nanoTime();
+    try {
+      context.tracer().process(options.group(), job.consumed(), () -> job.run(handler));
+    } finally {
+      log.handled(job, System.nanoTime() - beganNanos);
     }
   }
 

@@ -14,6 +14,12 @@ public interface WorkerListener {
   /** This listener ignores everything. */
   WorkerListener NONE = new WorkerListener() {};
 
+  /** A handler is about to run. {@link #handled} follows on the same thread. */
+  default void began(Job job) {}
+
+  /** A handler has returned or thrown; {@code nanos} is its time. */
+  default void handled(Job job, long nanos) {}
+
   /** A broker has confirmed that the job is accepted, released, rejected, returned or postponed. */
   default void settled(Job job, SettleAction action) {}
 

@@ -27,6 +27,14 @@ final class WorkerLog {
     this.outage = new OutageLog(failures, clock, worker);
   }
 
+  void began(Job job) {
+    tell(() -> listener.began(job));
+  }
+
+  void handled(Job job, long nanos) {
+    tell(() -> listener.handled(job, nanos));
+  }
+
   void settled(Job job, SettleAction action) {
     tell(() -> listener.settled(job, action));
   }

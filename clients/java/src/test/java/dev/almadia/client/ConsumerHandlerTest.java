@@ -90,7 +90,7 @@ class ConsumerHandlerTest {
     long beganNanos = System.nanoTime();
     group.append(1, 1);
     await().until(() -> consumer.lagRecords() == 5);
-    await().until(() -> System.nanoTime() - beganNanos > HandlerThreads.TURN_NANOS);
+    await().until(() -> System.nanoTime() - beganNanos > RecordTurns.TURN_NANOS);
     goOn.countDown();
 
     await().until(() -> counted.get() == 6);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client.micrometer;
 
+import dev.almadia.client.AlmadiaException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Gauge;
@@ -11,8 +12,8 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Every metric of {@link ProducerMetrics} and {@link ConsumerMetrics}. Released names are API and
- * never change.
+ * Every metric of {@link ProducerMetrics}, {@link ConsumerMetrics} and {@link WorkerMetrics}.
+ * Released names are API and never change.
  */
 public enum ClientMetric {
   /** Completed records, by outcome. */
@@ -143,7 +144,62 @@ public enum ClientMetric {
       "almadia.consumer.lag.records",
       "records",
       "Records in these partitions that can be read and are not processed",
-      "group");
+      "group"),
+
+  /** Settled jobs, by action. */
+  WORKER_JOBS(
+      Kind.COUNTER,
+      "almadia.worker.jobs",
+      "jobs",
+      "Jobs whose settlement a broker confirmed; action is accept, release, reject, return or postpone",
+      "group",
+      "topic",
+      "action"),
+  /** Time of a handler. */
+  WORKER_PROCESSING(
+      Kind.TIMER,
+      "almadia.worker.processing",
+      "seconds",
+      "Time that the handler worked on a job",
+      "group",
+      "topic"),
+  /** Jobs that failed. */
+  WORKER_FAILURES(
+      Kind.COUNTER,
+      "almadia.worker.failures",
+      "jobs",
+      "Jobs whose handler threw or timed out, or whose output failed",
+      "group",
+      "topic"),
+  /** Leases that were lost. */
+  WORKER_LOST_LEASES(
+      Kind.COUNTER,
+      "almadia.worker.lost.leases",
+      "jobs",
+      "Jobs that could not be renewed or settled, and may run twice",
+      "group",
+      "topic"),
+  /** Handlers that run at present. */
+  WORKER_RUNNING_JOBS(
+      Kind.GAUGE,
+      "almadia.worker.running.jobs",
+      "jobs",
+      "Jobs whose handler runs in this process",
+      "group",
+      "topic"),
+  /** Records that were removed before they were finished. */
+  WORKER_LOST_RECORDS(
+      Kind.COUNTER,
+      "almadia.worker.lost.records",
+      "records",
+      "Jobs that retention removed before they were finished"),
+  /** Series of failed calls. */
+  WORKER_OUTAGES(
+      Kind.COUNTER,
+      "almadia.worker.outages",
+      "outages",
+      "Times that a worker could not lease or settle, and began to retry",
+      "reason");
 
   /** The type of a meter. */
   public enum Kind {
@@ -218,6 +274,11 @@ public enum ClientMetric {
         .description(description)
         .tags(tags(tags))
         .register(registry);
+  }
+
+  /** The value of the tag {@code reason}. */
+  static String reasonOf(AlmadiaException failure) {
+    return failure.reason().isEmpty() ? failure.code().name() : failure.reason();
   }
 
   private Tags tags(String... values) {

@@ -104,7 +104,7 @@ public final class ConsumerMetrics implements ConsumerListener {
 
   @Override
   public void streamFailed(String group, AlmadiaException failure) {
-    String reason = failure.reason().isEmpty() ? failure.code().name() : failure.reason();
+    String reason = ClientMetric.reasonOf(failure);
     ClientMetric.CONSUMER_STREAM_FAILURES.counter(registry, group, reason).increment();
   }
 

@@ -59,7 +59,7 @@ public final class ProducerMetrics implements ProducerListener {
 
   @Override
   public void streamFailed(String topic, AlmadiaException failure) {
-    String reason = failure.reason().isEmpty() ? failure.code().name() : failure.reason();
+    String reason = ClientMetric.reasonOf(failure);
     ClientMetric.PRODUCER_STREAM_FAILURES.counter(registry, topic, reason).increment();
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client.opentelemetry;
 
-import com.google.protobuf.ByteString;
+import dev.almadia.client.Headers;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import io.opentelemetry.context.propagation.TextMapGetter;
@@ -18,30 +18,15 @@ enum TraceHeaders implements TextMapGetter<Record>, TextMapSetter<Record.Builder
     return record.getHeadersList().stream().map(Header::getKey).toList();
   }
 
-  /** If a header is repeated, the last one counts. */
   @Override
   public @Nullable String get(@Nullable Record record, String key) {
-    if (record == null) {
-      return null;
-    }
-    for (int i = record.getHeadersCount() - 1; i >= 0; i--) {
-      if (record.getHeaders(i).getKey().equals(key)) {
-        return record.getHeaders(i).getValue().toStringUtf8();
-      }
-    }
-    return null;
+    return record == null ? null : Headers.text(record, key);
   }
 
   @Override
   public void set(Record.@Nullable Builder record, String key, String value) {
-    if (record == null) {
-      return;
+    if (record != null) {
+      Headers.set(record, key, value);
     }
-    for (int i = record.getHeadersCount() - 1; i >= 0; i--) {
-      if (record.getHeaders(i).getKey().equals(key)) {
-        record.removeHeaders(i);
-      }
-    }
-    record.addHeaders(Header.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value)));
   }
 }
