@@ -54,6 +54,7 @@
   testing/acceptance/run.py schemas [--rounds 6]            outside clients use the schema registry through kills, an import and a restore
   testing/acceptance/run.py serializers [--rounds 1]        each serializer writes generated records, and each other one reads them
   testing/acceptance/run.py packages                        what tools/release builds, installed outside the checkout
+  testing/acceptance/run.py spring-deploy                   two copies of examples/spring are replaced under load while a broker is killed
   testing/acceptance/run.py all
 
 Each scenario ends with one line, `NAME: ok …` with its figures, or `NAME: FAILED …` and exit code 1.
@@ -102,6 +103,7 @@ from schemas import schemas
 from secure_start import secure_start
 from secure_upgrade import secure_upgrade
 from serializers.matrix import serializers
+from spring_deploy import spring_deploy
 from teams import teams
 from tiering import object_stores, tiering, tiering_speed, tiering_sweep
 from upgrade import upgrade
@@ -234,7 +236,7 @@ SCENARIOS = {"kubernetes": kubernetes, "catch-up": catch_up, "partitions": parti
              "many-groups": many_groups, "flood": flood, "encodings": encodings, "locales": locales,
              "kafka-bounds": kafka_bounds, "http": http_port, "kafka": kafka, "packages": packages, "schemas": schemas,
              "serializers": serializers, "manual": manual, "aging": aging, "capacities": capacities, "kafka-listeners": kafka_listeners,
-             "restart-recipe": restart_recipe, "confined": confined}
+             "restart-recipe": restart_recipe, "confined": confined, "spring-deploy": spring_deploy}
 
 
 def main():
