@@ -314,7 +314,7 @@ class ListenersTest {
         events.add("began");
         running.get(1).member().ended().join();
         client.send(record.topic(), "key", "late").join();
-        events.add("finished");
+        events.add(running.get(0).member().ended().isDone() ? "abandoned" : "finished");
       }
     }
 
