@@ -50,6 +50,8 @@
     <!-- Libraries. Newest is not always usable: some releases lack the native or codegen artifacts of these platforms,
          so prove every change with a build into an empty local repository (-Dmaven.repo.local=DIR). -->
     <grpc.version>1.86.0</grpc.version>
+    <!-- What the client brings. It is the last gRPC that runs on Netty 4.1, and Spring Boot 3.5 manages that Netty but not gRPC. -->
+    <client.grpc.version>1.85.1</client.grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- Protobuf refuses stubs that are newer than its runtime, and an application chooses that runtime. This is the oldest supported one.
          Stubs of Protobuf 3 would run on more, but with a runtime of version 4 each of their messages allocates a set of extensions. -->

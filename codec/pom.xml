@@ -15,6 +15,7 @@
 
   <properties>
     <maven.compiler.release>${client.java.release}</maven.compiler.release>
+    <grpc.version>${client.grpc.version}</grpc.version>
   </properties>
 
   <dependencies>

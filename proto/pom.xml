@@ -15,6 +15,10 @@
 
   <properties>
     <maven.compiler.release>${client.java.release}</maven.compiler.release>
+    <grpc.version>${client.grpc.version}</grpc.version>
+    <!-- The stubs are compiled against the oldest runtime too. With a newer one, javac binds their builders to methods that
+         only that one has. All other modules get the latest runtime. -->
+    <protobuf.version>${protoc.version}</protobuf.version>
   </properties>
 
   <dependencies>
@@ -30,7 +34,12 @@
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
-    <!-- For dev.almadia.net.Bulk*. The client and the broker bring it; users of the stubs choose their transport. -->
+    <!-- For dev.almadia.net. The client and the broker bring both; users of the stubs choose their transport. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
