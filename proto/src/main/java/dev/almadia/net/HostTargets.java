@@ -2,46 +2,51 @@
 package dev.almadia.net;
 
 import io.grpc.EquivalentAddressGroup;
+import io.grpc.LoadBalancerRegistry;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
+import io.grpc.ProxiedSocketAddress;
+import io.grpc.ProxyDetector;
 import io.grpc.Status;
 import io.grpc.StatusOr;
 import io.grpc.SynchronizationContext;
+import io.grpc.internal.PickFirstLoadBalancerProvider;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 
 /**
- * Targets of gRPC channels for any host name that the system can resolve. gRPC refuses names with
- * an underscore, because java.net.URI does; Docker Compose makes such names ({@code
- * shop_broker_1}). They get a resolver of their own; all other names stay with gRPC's.
+ * Targets of gRPC channels, with a resolver of their own. gRPC's resolver refuses names with an
+ * underscore, which Docker Compose makes ({@code shop_broker_1}). gRPC also finds its resolver and
+ * its balancer through service files, and an application that is merged into one jar often keeps
+ * only one file of each name.
  */
 public final class HostTargets {
   private static final String SCHEME = "almadia-host";
 
   static {
     NameResolverRegistry.getDefaultRegistry().register(new Provider());
+    LoadBalancerRegistry balancers = LoadBalancerRegistry.getDefaultRegistry();
+    if (balancers.getProvider("pick_first") == null) {
+      balancers.register(new PickFirstLoadBalancerProvider());
+    }
   }
 
   private HostTargets() {}
 
-  /** For {@code ManagedChannelBuilder.forTarget}. */
+  /**
+   * For {@code ManagedChannelBuilder.forTarget}.
+   *
+   * @param host a name or an address; an IPv6 address without brackets
+   */
   public static String of(String host, int port) {
-    try {
-      return new URI(null, null, host, port, null, null, null).getAuthority();
-    } catch (URISyntaxException e) {
-      return targetOfOurs(host, port);
-    }
-  }
-
-  private static String targetOfOurs(String host, int port) {
     try {
       return new URI(SCHEME, "", "/" + host + ":" + port, null).toASCIIString();
     } catch (URISyntaxException e) {
@@ -78,10 +83,11 @@ public final class HostTargets {
     }
   }
 
-  /** The channel's synchronization context only, but {@link #resolve}. */
+  /** The channel's synchronization context only, but {@link #resolve} and what it calls. */
   private static final class Resolver extends NameResolver {
     private final String host;
     private final int port;
+    private final ProxyDetector proxies;
     private final Executor executor;
     private final SynchronizationContext context;
     private Listener2 listener;
@@ -91,13 +97,14 @@ public final class HostTargets {
     Resolver(String host, int port, Args args) {
       this.host = host;
       this.port = port;
+      this.proxies = args.getProxyDetector();
       this.executor = Objects.requireNonNull(args.getOffloadExecutor());
       this.context = args.getSynchronizationContext();
     }
 
     @Override
     public String getServiceAuthority() {
-      return host + ":" + port;
+      return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
     }
 
     @Override
@@ -118,12 +125,8 @@ public final class HostTargets {
     private void resolve() {
       StatusOr<List<EquivalentAddressGroup>> found;
       try {
-        List<EquivalentAddressGroup> addresses = new ArrayList<>();
-        for (InetAddress address : InetAddress.getAllByName(host)) {
-          addresses.add(new EquivalentAddressGroup(new InetSocketAddress(address, port)));
-        }
-        found = StatusOr.fromValue(addresses);
-      } catch (UnknownHostException e) {
+        found = StatusOr.fromValue(addresses());
+      } catch (IOException e) {
         found =
             StatusOr.fromStatus(
                 Status.UNAVAILABLE.withDescription("Unable to resolve host " + host).withCause(e));
@@ -135,6 +138,29 @@ public final class HostTargets {
           Status unused = listener.onResult2(result);
         }
       });
+    }
+
+    /** A proxy resolves the name itself. Java caches the results of all other lookups. */
+    private List<EquivalentAddressGroup> addresses() throws IOException {
+      ProxiedSocketAddress proxy =
+          fitsUri() ? proxies.proxyFor(InetSocketAddress.createUnresolved(host, port)) : null;
+      if (proxy != null) {
+        return List.of(new EquivalentAddressGroup(proxy));
+      }
+      List<EquivalentAddressGroup> addresses = new ArrayList<>();
+      for (InetAddress address : InetAddress.getAllByName(host)) {
+        addresses.add(new EquivalentAddressGroup(new InetSocketAddress(address, port)));
+      }
+      return addresses;
+    }
+
+    /** Java selects proxies by URI. For any other name, gRPC finds none and logs a warning. */
+    private boolean fitsUri() {
+      try {
+        return new URI(null, host, null, null).getHost() != null;
+      } catch (URISyntaxException e) {
+        return false;
+      }
     }
 
     @Override
