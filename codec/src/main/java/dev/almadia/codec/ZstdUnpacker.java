@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec;
 
-import com.github.luben.zstd.ZstdDecompressCtx;
-import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdBufferDecompressingStreamNoFinalizer;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /** Decompresses exactly one Zstandard frame (RFC 8878); refuses trailing bytes. */
@@ -24,7 +24,9 @@ final class ZstdUnpacker implements Unpacker {
 
   private static final int MAGIC = 0xFD2FB528;
 
-  private final ZstdDecompressCtx context;
+  /** ZstdDecompressCtx cannot stream from the heap in the oldest supported zstd-jni. */
+  private final ZstdBufferDecompressingStreamNoFinalizer stream;
+
   private final ByteBuffer in;
   private boolean ended;
 
@@ -35,7 +37,13 @@ final class ZstdUnpacker implements Unpacker {
     }
     in = ByteBuffer.wrap(data, offset, length);
     ZstdLibrary.demand();
-    context = new ZstdDecompressCtx().setLongMax(windowLogMax);
+    stream = new ZstdBufferDecompressingStreamNoFinalizer(in);
+    try {
+      stream.setLongMax(windowLogMax);
+    } catch (IOException e) {
+      stream.close();
+      throw new IllegalArgumentException("windowLogMax " + windowLogMax, e);
+    }
   }
 
   static boolean hasWideWindow(byte[] data, int offset, int length) {
@@ -54,10 +62,11 @@ final class ZstdUnpacker implements Unpacker {
     do {
       before = in.remaining();
       try {
-        ended = context.decompressByteBufferStream(to, in);
-      } catch (ZstdException e) {
+        stream.read(to);
+      } catch (IOException e) {
         throw new CodecException("zstd: " + e.getMessage());
       }
+      ended = isAtEndOfFrame();
       if (ended && in.hasRemaining()) {
         throw new CodecException("zstd: extra bytes follow the frame");
       }
@@ -71,8 +80,17 @@ final class ZstdUnpacker implements Unpacker {
     return -1;
   }
 
+  /** The stream would go on to a next frame, so it reports an end only while it sees no input. */
+  private boolean isAtEndOfFrame() {
+    int limit = in.limit();
+    in.limit(in.position());
+    boolean isAtEnd = !stream.hasRemaining();
+    in.limit(limit);
+    return isAtEnd;
+  }
+
   @Override
   public void close() {
-    context.close();
+    stream.close();
   }
 }
