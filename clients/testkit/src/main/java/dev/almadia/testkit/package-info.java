@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Real brokers for JUnit tests. */
+/** Real brokers for tests. */
 @NullMarked
 package dev.almadia.testkit;
 
