@@ -468,14 +468,14 @@
           <artifactId>maven-shade-plugin</artifactId>
           <version>3.6.2</version>
         </plugin>
-        <!-- For modules that other programs use. Only where something is installed: a build for tests needs neither. -->
+        <!-- For modules that other programs use. deploy/src/build/repository.xml puts both jars into the archive. -->
         <plugin>
           <artifactId>maven-source-plugin</artifactId>
           <version>3.5.0</version>
           <executions>
             <execution>
               <id>sources</id>
-              <phase>install</phase>
+              <phase>package</phase>
               <goals>
                 <goal>jar-no-fork</goal>
               </goals>
@@ -488,7 +488,7 @@
           <executions>
             <execution>
               <id>javadoc</id>
-              <phase>install</phase>
+              <phase>package</phase>
               <goals>
                 <goal>jar</goal>
               </goals>
@@ -498,6 +498,12 @@
             <doclint>none</doclint>
             <quiet>true</quiet>
             <notimestamp>true</notimestamp>
+            <!-- The plugin would start another Maven for each module that has no Javadoc. -->
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+            </additionalJOptions>
           </configuration>
         </plugin>
         <plugin>

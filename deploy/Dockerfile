@@ -8,6 +8,13 @@
 #
 # BASE: a Debian or Ubuntu with a package of Java 25. One that has Java 25 or newer and tini already is taken as it is, so that the build needs no network.
 ARG BASE=docker.io/library/debian:trixie-slim
+
+# A stage of its own, because a file that a later layer deletes stays in the image. maven/ is for the builds of applications.
+FROM ${BASE} AS unpacked
+# Unpacked by ADD. One file only may match: `mvn clean` takes older versions away.
+ADD target/almadia-*.tar.gz /unpacked/
+RUN rm -r /unpacked/almadia-*/maven
+
 FROM ${BASE}
 
 RUN if ! { command -v java && command -v tini; } >/dev/null; then \
@@ -21,8 +28,7 @@ RUN groupadd --gid 10513 almadia \
     && useradd --uid 10513 --gid almadia --home-dir /var/lib/almadia --shell /usr/sbin/nologin almadia \
     && install -d -o almadia -g almadia /var/lib/almadia /var/lib/almadia-marker
 
-# Unpacked by ADD. One file only may match: `mvn clean` takes older versions away.
-ADD target/almadia-*.tar.gz /opt/
+COPY --from=unpacked /unpacked/ /opt/
 # The first call also makes the class-data archive, while lib/ may still be written to.
 RUN ln -s /opt/almadia-* /opt/almadia \
     && ln -s /opt/almadia/bin/almadia /usr/local/bin/almadia \

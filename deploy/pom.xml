@@ -30,6 +30,31 @@
       <groupId>dev.almadia</groupId>
       <artifactId>almadia-lab</artifactId>
     </dependency>
+    <!-- These two go into maven/ of the archive. Their scope keeps them out of lib/. -->
+    <dependency>
+      <groupId>dev.almadia</groupId>
+      <artifactId>almadia-testkit</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>dev.almadia</groupId>
+      <artifactId>almadia-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>
@@ -100,43 +125,20 @@
           </execution>
         </executions>
       </plugin>
-      <!-- rocksdbjni carries 15 native libraries, 92 MB, zstd-jni 17, lz4-java 9, and snappy-java 27; the distribution is for Linux and macOS on
-           x86_64 and aarch64. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <id>trim-natives</id>
+            <id>repository</id>
             <phase>prepare-package</phase>
             <goals>
               <goal>run</goal>
             </goals>
             <configuration>
               <target>
-                <!-- The archive takes every jar of this folder, so those of earlier builds must go. RocksDB's is slow to make again. -->
-                <delete>
-                  <fileset dir="${project.build.directory}/trimmed" excludes="rocksdbjni-${rocksdb.version}.jar" erroronmissingdir="false"/>
-                </delete>
-                <zip destfile="${project.build.directory}/trimmed/rocksdbjni-${rocksdb.version}.jar"
-                     modificationtime="${project.build.outputTimestamp}" whenempty="fail">
-                  <zipfileset src="${org.rocksdb:rocksdbjni:jar}"
-                              excludes="*.dll,*ppc64le*,*s390x*,*riscv64*,*linux32*,*musl*"/>
-                </zip>
-                <zip destfile="${project.build.directory}/trimmed/zstd-jni-${zstd.version}.jar"
-                     modificationtime="${project.build.outputTimestamp}" whenempty="fail">
-                  <zipfileset src="${com.github.luben:zstd-jni:jar}"
-                              excludes="aix/,freebsd/,win/,linux/arm/,linux/i386/,linux/loongarch64/,linux/mips64/,linux/ppc64/,linux/ppc64le/,linux/riscv64/,linux/s390x/"/>
-                </zip>
-                <zip destfile="${project.build.directory}/trimmed/lz4-java-${lz4.version}.jar"
-                     modificationtime="${project.build.outputTimestamp}" whenempty="fail">
-                  <zipfileset src="${at.yawk.lz4:lz4-java:jar}" excludes="**/windows/,**/i386/,**/ppc64le/,**/riscv64/,**/s390x/"/>
-                </zip>
-                <basename property="snappy.jar" file="${org.xerial.snappy:snappy-java:jar}"/>
-                <zip destfile="${project.build.directory}/trimmed/${snappy.jar}"
-                     modificationtime="${project.build.outputTimestamp}" whenempty="fail">
-                  <zipfileset src="${org.xerial.snappy:snappy-java:jar}"
-                              excludes="**/AIX/,**/FreeBSD/,**/SunOS/,**/Windows/,**/android-*/,**/arm/,**/armv*/,**/loongarch64/,**/ppc*/,**/riscv64/,**/s390x/,**/x86/"/>
-                </zip>
+                <property name="version" value="${project.version}"/>
+                <property name="repository" value="${project.build.directory}/maven"/>
+                <ant antfile="src/build/repository.xml" dir="${project.basedir}"/>
               </target>
             </configuration>
           </execution>
@@ -151,6 +153,8 @@
             </goals>
             <configuration>
               <target>
+                <!-- The archive takes every jar of this folder, so those of earlier builds must go. -->
+                <delete dir="${project.build.directory}/trimmed"/>
                 <macrodef name="keep">
                   <attribute name="from"/>
                   <attribute name="includes"/>

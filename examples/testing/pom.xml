@@ -9,13 +9,14 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- The unpacked archive. Outside of it, give -Dalmadia.home=DIR. -->
+    <almadia.home>${project.basedir}/../..</almadia.home>
   </properties>
 
-  <!-- -Dalmadia.release=DIR names the result of tools/release. -->
   <repositories>
     <repository>
       <id>almadia</id>
-      <url>file:${almadia.release}/maven</url>
+      <url>file:${almadia.home}/maven</url>
       <snapshots>
         <updatePolicy>always</updatePolicy>
       </snapshots>

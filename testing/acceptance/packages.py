@@ -80,10 +80,13 @@ def packages(cluster: Cluster, _: argparse.Namespace) -> str:
         outlives_a_broker(cluster, home, f"python-{name}", python, home / "examples/python/orders.py")
     run(python, "-m", "pytest", "-q", shutil.copytree(TOP / "clients/python/tests", work / "tests"), "-k", "null_empty", cwd=work,
         env={**os.environ, "ALMADIA": str(home / "almadia")})
-    run("npm", "install", "--loglevel=error", next(RELEASE.glob("almadia-[0-9]*.tgz")), cwd=home / "examples/node")
+    run("npm", "install", "--loglevel=error", next(home.glob("clients/node/almadia-*.tgz")), cwd=home / "examples/node")
     outlives_a_broker(cluster, home, "node", "node", home / "examples/node/orders.js")
     cluster.stop()
 
-    maven = Program(work, "maven", ["mvn", "-B", "test", f"-Dalmadia.release={RELEASE}"], cwd=home / "examples/testing")
+    # The user's local repository only lends its libraries, and the user's cache gets no copy of this build's broker.
+    local = f"-Dmaven.repo.local={work}/repository", f"-Dmaven.repo.local.tail={pathlib.Path.home()}/.m2/repository"
+    maven = Program(work, "maven", ["mvn", "-B", "test", *local], cwd=home / "examples/testing",
+                    env={**os.environ, "XDG_CACHE_HOME": str(work / "cache")})
     ready = [line for line in maven.finish(600) if line.startswith("ready after")]
     return f"{count} commands of the archive's pages work; four installations outlive a broker; the testkit's broker was {ready[0]}"

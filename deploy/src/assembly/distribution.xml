@@ -27,6 +27,20 @@
       </includes>
       <fileMode>0644</fileMode>
     </fileSet>
+    <!-- The test kit's build trims the native libraries. -->
+    <fileSet>
+      <directory>../clients/testkit/target/trimmed</directory>
+      <outputDirectory>lib</outputDirectory>
+      <includes>
+        <include>*.jar</include>
+      </includes>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/maven</directory>
+      <outputDirectory>maven</outputDirectory>
+      <fileMode>0644</fileMode>
+    </fileSet>
     <fileSet>
       <directory>prometheus</directory>
       <outputDirectory>monitoring</outputDirectory>
