@@ -21,6 +21,7 @@ final class OtherVariables {
           "ALMADIA_SERVER",
           "ALMADIA_TOKEN_FILE",
           // Temporary clusters and this project's tests.
+          "ALMADIA_JAVA_HOME",
           "ALMADIA_LOOPBACK_DOORS",
           "ALMADIA_RELEASED",
           // Images and install scripts commonly describe an installation with these.

@@ -59,7 +59,8 @@ class ImportRulesTest {
           "schema",
           "mirror",
           "backup",
-          "server");
+          "server",
+          "testkit");
 
   private static final JavaClasses MAIN =
       new ClassFileImporter()

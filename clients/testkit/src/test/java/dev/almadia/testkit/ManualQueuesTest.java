@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the code blocks of the Java client's README, and runs them in the page's order. */
+/** Compiles the code blocks of the manual's section on queues in Java, and runs them in the page's order. */
 @Tag("integration")
-class ReadmeTest {
+class ManualQueuesTest {
   @RegisterExtension static final AlmadiaExtension ALMADIA = AlmadiaExtension.oneBroker();
 
   private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
@@ -60,9 +60,10 @@ class ReadmeTest {
   private final List<String> mails = new CopyOnWriteArrayList<>();
 
   private static void compile(Path folder) throws Exception {
+    String page = Files.readString(Path.of("../../docs/java.md"));
     List<String> blocks =
         BLOCK
-            .matcher(Files.readString(Path.of("../java/README.md")))
+            .matcher(page.substring(page.indexOf("\n## Queues"), page.indexOf("\n## Transactions")))
             .results()
             .map(found -> found.group(1))
             .toList();
