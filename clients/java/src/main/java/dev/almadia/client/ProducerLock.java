@@ -62,19 +62,30 @@ final class ProducerLock {
    * batches are serialized and futures complete.
    */
   void unlock() {
-    while (true) {
-      List<PendingBatch> make = advance.get();
-      List<Runnable> run = List.copyOf(completions);
-      completions.clear();
-      if (make.isEmpty() && run.isEmpty()) {
-        lock.unlock();
-        return;
+    // An error, such as that of an unsupported library, must not leave other threads blocked.
+    try {
+      while (true) {
+        List<PendingBatch> make = advance.get();
+        List<Runnable> run = List.copyOf(completions);
+        completions.clear();
+        if (make.isEmpty() && run.isEmpty()) {
+          return;
+        }
+        complete(make, run);
       }
-      long number = ++lastCompleting;
-      completing.add(number);
+    } finally {
       lock.unlock();
+    }
+  }
+
+  private void complete(List<PendingBatch> make, List<Runnable> run) {
+    long number = ++lastCompleting;
+    completing.add(number);
+    lock.unlock();
+    try {
       make.forEach(PendingBatch::make);
       run.forEach(Runnable::run);
+    } finally {
       lock.lock();
       completing.remove(number);
       changed.signalAll();

@@ -2,9 +2,12 @@
 package dev.almadia.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** The order of steps under a producer's lock. */
@@ -18,5 +21,28 @@ class ProducerLockTest {
       order.add("rest of the step");
     });
     assertThat(order).containsExactly("rest of the step", "answer");
+  }
+
+  @Test
+  void anErrorWhileSendingBlocksNoOtherThread() {
+    ProducerLock lock = new ProducerLock(ProducerLockTest::fail);
+
+    assertThatThrownBy(() -> lock.locked(() -> {})).isInstanceOf(NoSuchMethodError.class);
+
+    assertThat(CompletableFuture.runAsync(lock::lock)).succeedsWithin(Duration.ofMinutes(1));
+  }
+
+  @Test
+  void anErrorInACompletionHoldsUpNoFlush() {
+    ProducerLock lock = new ProducerLock(List::of);
+
+    assertThatThrownBy(() -> lock.locked(() -> lock.defer(ProducerLockTest::fail)))
+        .isInstanceOf(NoSuchMethodError.class);
+
+    assertThat(lock.isCompleting()).isFalse();
+  }
+
+  private static List<PendingBatch> fail() {
+    throw new NoSuchMethodError("an old library");
   }
 }
