@@ -86,7 +86,7 @@
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>
-      <!-- The test kit shares a class path with its user's Jackson and validator. -->
+      <!-- A program that embeds a broker shares a class path with it, and has its own Jackson and validator. -->
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
         <executions>
