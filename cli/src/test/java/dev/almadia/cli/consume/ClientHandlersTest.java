@@ -10,9 +10,12 @@ import com.google.protobuf.ByteString;
 import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ClientOptions;
+import dev.almadia.client.ConsumedRecord;
+import dev.almadia.client.ConsumerListener;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.ExactlyOnceHandler;
 import dev.almadia.client.ProducerOptions;
+import dev.almadia.client.TransactionOptions;
 import dev.almadia.client.WorkerOptions;
 import dev.almadia.client.micrometer.ObservationTracer;
 import dev.almadia.client.micrometer.WorkerMetrics;
@@ -39,6 +42,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("integration")
 class ClientHandlersTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private final AlmadiaClient client = CLUSTER.client();
 
@@ -70,10 +75,9 @@ class ClientHandlersTest {
   }
 
   @Test
-  void refusedOutputHoldsUpOnlyItsPartition() {
+  void refusedOutputHoldsUpOnlyTheRecordsBehindIt() {
     create("photos", "thumbnails");
-    write("photos", 0, "huge");
-    write("photos", 1, "small");
+    write("photos", 0, "p1", "p2", "p3", "p4", "p5", "huge", "p6");
     AtomicBoolean isBroken = new AtomicBoolean(true);
     ExactlyOnceHandler handler =
         (photo, output) -> {
@@ -84,11 +88,45 @@ class ClientHandlersTest {
         };
 
     try (var _ = client.exactlyOnce(ConsumerOptions.of("scaling", "photos"), handler)) {
-      awaitValues("thumbnails", "small");
+      awaitValues("thumbnails", "p1", "p2", "p3", "p4", "p5");
+      write("photos", 1, "other");
+      awaitValues("thumbnails", "p1", "p2", "p3", "p4", "p5", "other");
       isBroken.set(false);
 
-      awaitValues("thumbnails", "small", "huge");
+      awaitValues("thumbnails", "p1", "p2", "p3", "p4", "p5", "other", "huge", "p6");
     }
+  }
+
+  @Test
+  void aRecordThatOutlastsItsTransactionIsTheOneThatWaits() {
+    create("reports", "pages");
+    write("reports", 0, "r1", "r2", "slow", "r3");
+    CompletableFuture<ConsumedRecord> blamed = new CompletableFuture<>();
+    ConsumerListener listener =
+        new ConsumerListener() {
+          @Override
+          public void retried(ConsumedRecord record, int tries, Throwable failure) {
+            if (tries > 1) {
+              blamed.complete(record);
+            }
+          }
+        };
+    ExactlyOnceHandler handler =
+        (report, output) -> {
+          output.send("pages", "key", report.valueText());
+          if (report.valueText().equals("slow") && !blamed.isDone()) {
+            long endMs = System.currentTimeMillis() + TIMEOUT.toMillis() + 500;
+            await().atMost(HANG).until(() -> System.currentTimeMillis() > endMs);
+          }
+        };
+    var options = ConsumerOptions.of("printing", "reports").withListener(listener);
+
+    try (var _ =
+        client.exactlyOnce(options, TransactionOptions.defaults().withTimeout(TIMEOUT), handler)) {
+      awaitValues("pages", "r1", "r2", "slow", "r3");
+    }
+
+    assertThat(blamed.getNow(null).valueText()).isEqualTo("slow");
   }
 
   @Test

@@ -7,6 +7,8 @@ import org.slf4j.LoggerFactory;
 
 /** Logs why a consumer makes no progress, and what to do. Thread-safe. */
 final class ConsumerLog {
+  private static final int TRIES_OF_A_STUCK_RECORD = 5;
+
   private final FailureLog failures =
       new FailureLog(LoggerFactory.getLogger(GroupConsumer.class), System::nanoTime);
   private final String consumer;
@@ -51,25 +53,18 @@ final class ConsumerLog {
         "The next owner of their partition will not get them");
   }
 
-  void retried(ConsumedRecord record, Throwable failure) {
+  /** Of the records that soon succeed, it logs only one. It names each that keeps failing. */
+  void retried(ConsumedRecord record, int tries, Throwable failure) {
+    String place = placeOf(record.topic(), record.partition(), record.offset());
     failures.warn(
-        record.topic() + "/" + record.partition() + failure.getClass(),
+        tries < TRIES_OF_A_STUCK_RECORD
+            ? record.topic() + "/" + record.partition() + failure.getClass()
+            : place,
         "the handler of "
             + consumer
-            + " threw in "
-            + placeOf(record.topic(), record.partition(), record.offset())
-            + ". The partition waits until a retry succeeds; call seek to skip the record",
-        failure);
-  }
-
-  void transactionFailed(ConsumedRecord record, Throwable failure) {
-    failures.warn(
-        record.topic() + "/" + record.partition() + failure.getClass(),
-        "a transaction of "
-            + consumer
             + " failed in "
-            + placeOf(record.topic(), record.partition(), record.offset())
-            + ". The partition waits until a retry succeeds; to skip a record, let the handler return",
+            + place
+            + ". The partition waits until a retry succeeds, or a seek skips the record",
         failure);
   }
 

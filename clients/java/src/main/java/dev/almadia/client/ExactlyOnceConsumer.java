@@ -132,9 +132,12 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
   }
 
   <E extends Exception> int transact(Duration atMost, Handler<E> handler) throws E {
-    Chunk first = readFailure == null ? take(options.pollRecords(), atMost) : null;
+    Chunk first = retries == null ? null : retries.begin();
+    if (first == null && readFailure == null) {
+      first = take(options.pollRecords(), atMost);
+    }
     AlmadiaException failure = readFailure;
-    if (failure != null) {
+    if (failure != null && first == null) {
       readFailure = null;
       throw failure;
     }
@@ -156,6 +159,10 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
   }
 
   private int retryAfter(AlmadiaException failure) {
+    if (retries != null) {
+      // Even a passing cause can return with the same record, as when that outlasts the timeout.
+      throw failure;
+    }
     LOG.warn(
         "a transaction of group '{}' failed, and its records come again: {}",
         consumer.group(),
@@ -231,6 +238,7 @@ public final class ExactlyOnceConsumer implements AutoCloseable {
         records += handle(chunk, handler, writer, beganNanos + workNanos);
         boolean isFull =
             records >= options.pollRecords()
+                || (retries != null && retries.isAlone())
                 || inputs.size() >= MemberCommits.COMMIT_MAX
                 || System.nanoTime() - beganNanos >= Math.min(GATHER_NANOS, workNanos);
         chunk = isFull ? null : take(options.pollRecords() - records, Duration.ZERO);

@@ -77,7 +77,7 @@ final class PartitionFailures {
     backOff(partition, partition.handlerFailures.pauseNanos(), record.offset(), failure);
     if (options.retry()) {
       int tries = partition.handlerFailures.tries();
-      callbacks.add(() -> log.retried(record, failure));
+      callbacks.add(() -> log.retried(record, tries, failure));
       callbacks.add(() -> listener.retried(record, tries, failure));
     }
   }

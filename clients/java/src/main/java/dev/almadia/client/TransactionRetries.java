@@ -3,74 +3,129 @@ package dev.almadia.client;
 
 import dev.almadia.client.OwnedPartition.Chunk;
 import dev.almadia.v1.TopicPartition;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the records that have failed a transaction, so that other partitions go on. A failed
- * transaction reopens the stream, which replaces each {@link OwnedPartition}; so the backoffs are
- * kept here. The handler's thread only.
+ * Finds the record that fails a transaction, and holds it back, so that all others go on. The
+ * handler's thread only.
+ *
+ * <p>A broker refuses output long after its send, so each record of a failed transaction is a
+ * suspect. The suspects of a partition run in transactions of their own, which halve with each
+ * failure. A record that fails alone waits for its backoff.
+ *
+ * <p>A failure reopens the stream, which replaces each {@link OwnedPartition}. So this state is
+ * kept here.
  */
 final class TransactionRetries {
+  /** The records of a partition below {@code endOffset}, of which so many may run together. */
+  private record Suspects(long endOffset, int together) {}
+
   private record Retry(Backoff backoff, long offset, long dueNanos, Throwable failure) {}
 
   private final GroupMembership membership;
   private final ConsumerListener listener;
+  private final Map<TopicPartition, Suspects> suspects = new HashMap<>();
   private final Map<TopicPartition, Retry> retries = new HashMap<>();
+
+  /** Suspects that wait for the next transaction; null if there are none. */
+  private @Nullable Chunk deferred;
+
+  /** Whether the present transaction has suspects, and so takes nothing else. */
+  private boolean isAlone;
 
   TransactionRetries(GroupMembership membership, ConsumerListener listener) {
     this.membership = membership;
     this.listener = listener;
   }
 
-  /** Begins or continues the backoff of each record that may have caused the failure. */
-  void failed(Collection<ConsumedRecord> suspects, Throwable failure) {
-    for (ConsumedRecord record : suspects) {
-      Retry last = retries.get(record.source());
-      Backoff backoff = last == null ? new Backoff() : last.backoff();
-      backoff.failedAt(record.offset());
-      // Suspects that retry at different times do not all fail with one of them.
-      long pauseNanos = backoff.pauseNanos();
-      pauseNanos -= ThreadLocalRandom.current().nextLong(pauseNanos / 2);
-      retries.put(
-          record.source(),
-          new Retry(backoff, record.offset(), System.nanoTime() + pauseNanos, failure));
-      membership.log().transactionFailed(record, failure);
-      CallbackQueue.guarded(() -> listener.retried(record, backoff.tries(), failure));
+  /** A transaction with these records has failed, and any of them may be the cause. */
+  void failed(List<ConsumedRecord> records, Throwable failure) {
+    if (records.size() == 1) {
+      failedAt(records.get(0), failure);
+      return;
     }
+    var partitions = records.stream().collect(Collectors.groupingBy(ConsumedRecord::source));
+    partitions.forEach((source, own) ->
+        suspects.put(
+            source,
+            new Suspects(
+                own.get(own.size() - 1).offset() + 1,
+                partitions.size() == 1 ? own.size() / 2 : own.size())));
+    membership.log().turnFailed(failure);
+  }
+
+  /** Begins or continues the backoff of a record. */
+  void failedAt(ConsumedRecord record, Throwable failure) {
+    Retry last = retries.get(record.source());
+    Backoff backoff = last == null ? new Backoff() : last.backoff();
+    backoff.failedAt(record.offset());
+    long dueNanos = System.nanoTime() + backoff.pauseNanos();
+    retries.put(record.source(), new Retry(backoff, record.offset(), dueNanos, failure));
+    membership.log().retried(record, backoff.tries(), failure);
+    CallbackQueue.guarded(() -> listener.retried(record, backoff.tries(), failure));
+  }
+
+  /** Begins a transaction, and returns the chunk that has waited for it; null if none has. */
+  @Nullable Chunk begin() {
+    Chunk chunk = deferred;
+    deferred = null;
+    if (chunk != null && !chunk.partition().isWanted()) {
+      membership.locked(held -> held.finish(chunk.partition(), chunk.offsetAfter(0)));
+    }
+    isAlone = chunk != null && chunk.partition().isWanted();
+    return isAlone ? chunk : null;
+  }
+
+  boolean isAlone() {
+    return isAlone;
   }
 
   /**
-   * Returns the part of a chunk that may be processed now. If there is none, it suspends the
-   * partition for the rest of its backoff, and returns null.
+   * Returns a chunk that has no suspects. Otherwise it returns null, and either keeps a part of the
+   * chunk for the next transaction, or suspends the partition for the rest of its backoff.
    */
   @Nullable Chunk admit(Chunk chunk) {
     OwnedPartition partition = chunk.partition();
-    Retry retry = retries.get(partition.source);
-    if (retry == null) {
+    long firstOffset = chunk.offsetAfter(0);
+    Suspects suspect =
+        suspects.computeIfPresent(
+            partition.source, (source, known) -> firstOffset < known.endOffset() ? known : null);
+    Retry retry =
+        retries.computeIfPresent(
+            partition.source, (source, known) -> firstOffset <= known.offset() ? known : null);
+    if (retry != null && firstOffset == retry.offset()) {
+      retry(chunk, retry);
+    } else if (retry != null || suspect != null) {
+      long endOffset = retry == null ? Long.MAX_VALUE : retry.offset();
+      defer(chunk, suspect == null ? Integer.MAX_VALUE : suspect.together(), endOffset);
+    } else {
       return chunk;
     }
-    if (chunk.offsetAfter(0) > retry.offset()) {
-      retries.remove(partition.source);
-      return chunk;
-    }
+    return null;
+  }
+
+  private void retry(Chunk chunk, Retry retry) {
     long leftNanos = retry.dueNanos() - System.nanoTime();
     if (leftNanos <= 0) {
-      return chunk;
-    }
-    List<ConsumedRecord> earlier =
-        chunk.records().stream().takeWhile(record -> record.offset() < retry.offset()).toList();
-    if (!earlier.isEmpty()) {
-      return new Chunk(partition, earlier, chunk.offsetAfter(earlier.size()));
+      defer(chunk, 1, Long.MAX_VALUE);
+      return;
     }
     membership.locked(held -> {
-      held.failures().backOff(partition, leftNanos, retry.offset(), retry.failure());
-      held.finish(partition, chunk.offsetAfter(0));
+      held.failures().backOff(chunk.partition(), leftNanos, retry.offset(), retry.failure());
+      held.finish(chunk.partition(), retry.offset());
     });
-    return null;
+  }
+
+  private void defer(Chunk chunk, int recordsMax, long endOffset) {
+    List<ConsumedRecord> first =
+        chunk.records().stream()
+            .limit(recordsMax)
+            .takeWhile(record -> record.offset() < endOffset)
+            .toList();
+    deferred = new Chunk(chunk.partition(), first, chunk.offsetAfter(first.size()));
   }
 }

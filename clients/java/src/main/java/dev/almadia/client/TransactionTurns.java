@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.client;
 
-import dev.almadia.v1.TopicPartition;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +23,8 @@ final class TransactionTurns implements HandlerThreads.Turn {
   private final TransactionRetries retries;
   private final ExactlyOnceHandler handler;
 
-  /** The present transaction's first record of each partition. */
-  private final Map<TopicPartition, ConsumedRecord> firsts = new HashMap<>();
+  /** The records of the present transaction. */
+  private final List<ConsumedRecord> records = new ArrayList<>();
 
   /** The record whose handler has not returned; null if there is none. */
   private @Nullable ConsumedRecord inHand;
@@ -46,7 +44,7 @@ final class TransactionTurns implements HandlerThreads.Turn {
 
   @Override
   public void run() throws InterruptedException {
-    firsts.clear();
+    records.clear();
     inHand = null;
     try {
       int unused = consumer.transact(TAKE, this::handle);
@@ -61,7 +59,7 @@ final class TransactionTurns implements HandlerThreads.Turn {
   }
 
   private void handle(ConsumedRecord record, TransactionWriter output) throws Exception {
-    firsts.putIfAbsent(record.source(), record);
+    records.add(record);
     inHand = record;
     handler.handle(record, output);
     if (threads.isCancelled()) {
@@ -70,12 +68,12 @@ final class TransactionTurns implements HandlerThreads.Turn {
     inHand = null;
   }
 
-  /** A broker refuses output some time after its send, so any record may have caused that. */
+  /** A send of the handler can throw the refusal of an earlier record's output. */
   private void failed(Throwable failure) throws InterruptedException {
     if (inHand != null && !(failure instanceof AlmadiaException)) {
-      retries.failed(List.of(inHand), failure);
-    } else if (!firsts.isEmpty()) {
-      retries.failed(firsts.values(), failure);
+      retries.failedAt(inHand, failure);
+    } else if (!records.isEmpty()) {
+      retries.failed(records, failure);
     } else {
       membership.log().turnFailed(failure);
       Thread.sleep(PAUSE_MS);
