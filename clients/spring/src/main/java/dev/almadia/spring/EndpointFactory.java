@@ -2,6 +2,7 @@
 package dev.almadia.spring;
 
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ConsumedRecord;
 import dev.almadia.client.ConsumerOptions;
 import dev.almadia.client.ExactlyOnceConsumer;
@@ -23,6 +24,9 @@ final class EndpointFactory {
   private final Environment environment;
   private final AlmadiaClient client;
   private final PayloadConverter converter;
+
+  /** Only one check of a queue waits for brokers that are down. Under the lock of the start. */
+  private boolean areBrokersDown;
 
   EndpointFactory(
       ConfigurableListableBeanFactory beans,
@@ -156,9 +160,30 @@ final class EndpointFactory {
   }
 
   private Endpoint.Member startWorker(WorkerOptions options, MethodCall call) {
+    checkQueue(options);
     Worker worker =
         client.worker(options, job -> call.call(job.record(), () -> MethodCall.Place.of(job), job));
     return new Endpoint.Member(worker.ended(), List::of, worker::close);
+  }
+
+  /** A worker without its queue would end at once. It reports all other failures itself. */
+  private void checkQueue(WorkerOptions options) {
+    boolean isMissing;
+    try {
+      isMissing =
+          !areBrokersDown
+              && client.admin().queues().get(options.group()).getQueuesList().stream()
+                  .noneMatch(queue -> queue.getTopic().equals(options.topic()));
+    } catch (AlmadiaException e) {
+      areBrokersDown = e.isTransient();
+      isMissing = e.reason().equals("QUEUE_NOT_FOUND");
+    }
+    Assert.state(
+        !isMissing,
+        () ->
+            String.format(
+                "no queue group '%s' has the topic '%s'; create it with one NewQueue bean for all its topics, or with almadia queues",
+                options.group(), options.topic()));
   }
 
   private String group(String attribute) {

@@ -20,7 +20,7 @@ record HealthReport(boolean isUp, Map<String, Object> details) {
       details.put("version", client.admin().serverInfo().getVersion());
     } catch (AlmadiaException e) {
       isUp = false;
-      details.put("error", String.valueOf(e.getMessage()));
+      details.put("error", e.where() + ": " + e.getMessage());
     }
     List<Map<String, Object>> members =
         listeners.running().stream().map(HealthReport::describe).toList();

@@ -135,7 +135,7 @@ final class MethodCall {
     static Place of(Job job) {
       return new Place(
           "job " + job,
-          "It runs again until its deliveries are used up. Fix the method, or end the job with almadia queues reject");
+          "It runs again, as often as its queue allows. Fix the method, or end the job with almadia queues reject");
     }
   }
 }

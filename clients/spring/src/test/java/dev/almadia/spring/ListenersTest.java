@@ -270,15 +270,31 @@ class ListenersTest {
         });
   }
 
-  static class WithoutQueue {
+  static class Idle {
     @AlmadiaWorker(topic = "${topic}")
     void work(Job job) {}
   }
 
   @Test
+  void aWorkerWithoutItsQueueFailsTheStart() {
+    application(Idle.class)
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("NewQueue"));
+  }
+
+  @Test
+  void aWorkerWhoseGroupLacksItsTopicFailsTheStart() {
+    application(Idle.class)
+        .withBean(NewQueue.class, () -> new NewQueue(name, "another"))
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("NewQueue"));
+  }
+
+  @Test
   void healthIsDownAfterAWorkerHasFailed() {
-    application(WithoutQueue.class)
+    application(Idle.class)
+        .withBean(NewQueue.class, () -> new NewQueue(name, name))
         .run(context -> {
+          ALMADIA.client().admin().queues().delete(name);
+
           await().atMost(WAIT_MAX).until(() -> !health(context).isUp());
 
           assertThat(health(context).details().toString()).contains("bean.work", "error");
