@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the code blocks of the manual's section on queues in Java, and runs them in the page's order. */
+/**
+ * Compiles the code blocks of the manual's section on queues in Java, and runs them in the page's
+ * order.
+ */
 @Tag("integration")
 class ManualQueuesTest {
   @RegisterExtension static final AlmadiaExtension ALMADIA = AlmadiaExtension.oneBroker();
