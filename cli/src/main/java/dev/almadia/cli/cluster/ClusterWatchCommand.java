@@ -105,6 +105,7 @@ final class ClusterWatchCommand extends ClientCommand {
 
   private String text(ClusterEvent event) {
     return switch (global.format()) {
+      case csv -> throw new IllegalStateException("the parser refuses -o csv");
       case table -> line(event);
       case json -> Json.pretty(Json.of(event)) + "\n";
       case jsonl -> Json.compact(Json.of(event)) + "\n";

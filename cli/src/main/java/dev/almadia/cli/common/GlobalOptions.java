@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Options that every command has. Filled in by picocli. */
@@ -24,8 +25,12 @@ public final class GlobalOptions {
     table,
     json,
     jsonl,
-    yaml
+    yaml,
+    csv
   }
+
+  /** Marks the commands that take {@code -o csv}. */
+  public interface PrintsRecords {}
 
   /** When to use colours and signs. */
   public enum Color {
@@ -58,11 +63,23 @@ public final class GlobalOptions {
 
   @Mixin CredentialOptions credentials = new CredentialOptions();
 
+  public @Nullable Format output;
+
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "table, json, jsonl or yaml; JSON follows the API's messages")
-  public @Nullable Format output;
+      description =
+          "table, json, jsonl or yaml, and csv for consume and get; JSON follows the API's messages")
+  void setOutput(@Nullable Format wanted) {
+    if (wanted == Format.csv
+        && command != null
+        && !(command.userObject() instanceof PrintsRecords)) {
+      throw new ParameterException(
+          command.commandLine(),
+          "only consume and get write CSV; use -o table, json, jsonl or yaml");
+    }
+    output = wanted;
+  }
 
   @Option(
       names = "--timeout",

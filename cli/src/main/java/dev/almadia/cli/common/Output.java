@@ -54,6 +54,7 @@ public final class Output {
   public void tree(JsonElement tree, IntFunction<String> forPeople) {
     String text =
         switch (format) {
+          case csv -> throw new IllegalStateException("the parser refuses -o csv");
           case table -> forPeople.apply(console.columns());
           case json -> Json.pretty(tree) + "\n";
           case jsonl -> Json.compact(tree) + "\n";

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads from the brokers to learn which offsets have records. Thread-safe. */
 final class BrokerScan {
-  private static final Duration POLL = Duration.ofMillis(200);
+  static final Duration POLL = Duration.ofMillis(200);
 
   /** Partitions that are counted at a time. Each buffers one message. */
   private static final int THREADS = 8;
@@ -76,7 +76,7 @@ final class BrokerScan {
       List<Stretch> range = List.of(new Stretch(partition, fromOffset, toOffset));
       try (Subscription subscription = client.subscribe(topic, range, options)) {
         while (!subscription.isDone()) {
-          Subscription.Chunk chunk = poll(subscription);
+          Subscription.Chunk chunk = poll(subscription, POLL);
           if (Thread.currentThread().isInterrupted()) {
             throw new CliException(ExitCode.FAILED, "interrupted");
           }
@@ -95,8 +95,8 @@ final class BrokerScan {
   /**
    * Without object storage a subscription retries for two minutes, which would look like a hang.
    */
-  Subscription.@Nullable Chunk poll(Subscription subscription) {
-    Subscription.Chunk chunk = subscription.poll(POLL);
+  Subscription.@Nullable Chunk poll(Subscription subscription, Duration timeout) {
+    Subscription.Chunk chunk = subscription.poll(timeout);
     AlmadiaException failure = subscription.lastFailure();
     if (failure != null
         && failure.reason().equals("OBJECT_STORE_UNAVAILABLE")

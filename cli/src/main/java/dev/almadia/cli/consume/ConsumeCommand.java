@@ -6,6 +6,7 @@ import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
+import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.AlmadiaClient;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "consume",
     description = {
-      "Read records of a topic, by default one line of JSON each.",
+      "Read records of topics, by default one line of JSON each.",
       "Without options it shows only new records, until Ctrl-C.",
       "--offset start shows the existing records and waits for more; --until-end"
           + " shows them and stops at the current end. A range with an end (47:99) stops there.",
@@ -42,19 +43,21 @@ import picocli.CommandLine.Parameters;
       "  almadia consume orders --until-end             # all that it has now",
       "  almadia consume orders --offset -10 -n 10 --until-end -f '%%p/%%o %%k: %%v\\n'",
       "  almadia consume orders -O @-1h:now -p 0,3",
+      "  almadia consume 'orders-*' payments            # several topics",
+      "  almadia consume orders --until-end -o csv > orders.csv",
       "  almadia consume orders --decode                # Avro or Protobuf as JSON",
       "  almadia consume orders -O start:@2026-09-01 --key-prefix customer-7",
       "  almadia consume -g billing orders payments     # as a member of a group",
       "  almadia consume -g billing orders --until-end  # what it has not read yet",
       ""
     })
-public final class ConsumeCommand extends ClientCommand {
+public final class ConsumeCommand extends ClientCommand implements GlobalOptions.PrintsRecords {
   @Mixin private GroupReader reading;
 
   @Parameters(
       arity = "1..*",
       paramLabel = "TOPIC",
-      description = "Name of the topic; with -g several, or a pattern such as 'orders-*'")
+      description = "Names of topics, or a pattern such as 'orders-*'")
   private List<String> topics = new ArrayList<>();
 
   @Option(
@@ -115,7 +118,7 @@ public final class ConsumeCommand extends ClientCommand {
   private long written;
 
   /** With --meta: how far each partition was last said to be. */
-  private final Map<Integer, Long> shownOffsets = new HashMap<>();
+  private final Map<String, Long> shownOffsets = new HashMap<>();
 
   @Override
   public Integer call() {
@@ -140,9 +143,9 @@ public final class ConsumeCommand extends ClientCommand {
   }
 
   private int readStore() {
-    if (reading.group != null || follow || topics.size() > 1) {
+    if (reading.group != null || follow || hasSeveralTopics()) {
       throw CliException.usage(
-          "--from-store reads what one topic has uploaded so far; leave out -g and --follow");
+          "--from-store reads what one topic has uploaded so far; name one, and leave out -g and --follow");
     }
     reading.checkUnused();
     OffsetRange wanted = OffsetRange.parse(range == null ? "start" : range, Instant.now());
@@ -204,12 +207,12 @@ public final class ConsumeCommand extends ClientCommand {
     private final RecordOutput output;
 
     Lines(TopicLookup lookup) {
-      output = printer.open(console, global, lookup);
+      output = printer.open(console, global, lookup, hasSeveralTopics());
     }
 
     @Override
     public void end() {
-      output.sayFailures();
+      output.end();
       if (meta) {
         console.say(Units.records(written));
       }
@@ -253,9 +256,6 @@ public final class ConsumeCommand extends ClientCommand {
 
   private int readRange() {
     reading.checkUnused();
-    if (topics.size() > 1) {
-      throw CliException.usage("several topics need a group: almadia consume -g GROUP TOPIC...");
-    }
     String unnamed = untilEnd ? "start" : "end";
     OffsetRange asked = OffsetRange.parse(range == null ? unnamed : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {
@@ -266,10 +266,18 @@ public final class ConsumeCommand extends ClientCommand {
     }
     OffsetRange wanted =
         asked.to() == null && untilEnd ? new OffsetRange(asked.from(), OffsetRange.end()) : asked;
+    if (hasSeveralTopics() && isOfWholeTopic(wanted)) {
+      throw CliException.usage(
+          "--offset -N with -n reads the last records of one topic; name one, or leave out -n");
+    }
     try (AlmadiaClient client = global.connect()) {
       RangeReader.Request order =
           new RangeReader.Request(
-              topics.get(0), wanted, partitions, choices.toOptions(), latenessMax);
+              TopicPatterns.expand(client.admin(), topics),
+              wanted,
+              partitions,
+              choices.toOptions(),
+              latenessMax);
       Lines lines = new Lines(new BrokerLookup(client));
       RangeReader ranges = new RangeReader(client, order, lines, this::showProgress);
       if (isOfWholeTopic(wanted)) {
@@ -282,6 +290,10 @@ public final class ConsumeCommand extends ClientCommand {
     }
   }
 
+  private boolean hasSeveralTopics() {
+    return topics.size() > 1 || TopicPatterns.isPattern(topics.getFirst());
+  }
+
   /** A request for the last ten records means those of the whole topic, not of each partition. */
   private boolean isOfWholeTopic(OffsetRange wanted) {
     return count != Long.MAX_VALUE
@@ -290,14 +302,14 @@ public final class ConsumeCommand extends ClientCommand {
         && (wanted.to() == null || wanted.to().equals(OffsetRange.end()));
   }
 
-  private void showProgress(Subscription.Chunk chunk) {
-    Long shown = meta ? shownOffsets.put(chunk.partition(), chunk.nextOffset()) : null;
+  private void showProgress(String partition, Subscription.Chunk chunk) {
+    Long shown = meta ? shownOffsets.put(partition, chunk.nextOffset()) : null;
     if (meta && (shown == null || shown != chunk.nextOffset())) {
       console.say(
           String.format(
               Locale.ROOT,
-              "partition %d: next %d of %d%s%s",
-              chunk.partition(),
+              "partition %s: next %d of %d%s%s",
+              partition,
               chunk.nextOffset(),
               chunk.highWatermark(),
               chunk.caughtUp() ? ", caught up" : "",

@@ -7,6 +7,7 @@ import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.schemas.Numbers;
 import dev.almadia.cli.schemas.SchemaHints;
 import dev.almadia.cli.text.Units;
@@ -37,7 +38,7 @@ import picocli.CommandLine.Parameters;
       "  almadia get customers '{\"id\": 7}' --encode-key --decode",
       ""
     })
-public final class GetCommand extends ClientCommand {
+public final class GetCommand extends ClientCommand implements GlobalOptions.PrintsRecords {
   @Parameters(index = "0", paramLabel = "TOPIC", description = "Name of the topic")
   private String topic;
 
@@ -112,7 +113,7 @@ public final class GetCommand extends ClientCommand {
               .reader()
               .latest(request.build(), this::warnOfLoss)
               .orElseThrow(() -> notFound(client, encoded));
-      RecordOutput output = printer.open(console, global, new DecodingOnly(client));
+      RecordOutput output = printer.open(console, global, new DecodingOnly(client), false);
       output.write(topic, found);
       boolean _ = output.flush();
       return ExitCode.OK;

@@ -7,7 +7,6 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.common.UsedTopics;
 import dev.almadia.cli.text.Units;
-import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ConsumedRecord;
@@ -19,7 +18,6 @@ import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
-import dev.almadia.v1.Topic;
 import dev.almadia.v1.TopicPartition;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +27,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -85,7 +82,7 @@ final class GroupReader {
 
   private ConsumerOptions options(List<String> topics, ReadOptions choices, NoticePrinter notices) {
     String name = String.valueOf(group);
-    boolean isPattern = topics.stream().anyMatch(GroupReader::isPattern);
+    boolean isPattern = topics.stream().anyMatch(TopicPatterns::isPattern);
     if (isPattern && topics.size() > 1) {
       throw CliException.usage("give either topic names, or one pattern");
     }
@@ -113,10 +110,6 @@ final class GroupReader {
         .withListener(notices);
   }
 
-  private static boolean isPattern(String topic) {
-    return topic.contains("*") || topic.contains("?");
-  }
-
   /**
    * Reads until the sink has enough, the end is reached, or the process is told to end.
    *
@@ -134,19 +127,21 @@ final class GroupReader {
     ConsumerOptions options = options(topics, choices, notices);
     for (String topic : topics) {
       // A group waits for topics that do not exist; here that would be a typing error.
-      if (!isPattern(topic)) {
+      if (!TopicPatterns.isPattern(topic)) {
         var _ = UsedTopics.get(client.admin(), topic);
       }
     }
-    if (untilEnd && isPattern(topics.get(0))) {
+    if (untilEnd && TopicPatterns.isPattern(topics.get(0))) {
       throw CliException.usage("--until-end needs names of topics, not a pattern");
     }
     GroupOffsets offsets = new GroupOffsets(client.admin(), String.valueOf(group));
     BrokerScan scan = new BrokerScan(client, sink::say);
     Position initial = options.membership().getInitialPosition();
     if (initial.hasTailRecords()) {
-      for (String topic : names(client.admin(), topics)) {
-        offsets.startAtTail(topic, new OffsetRange.Point(initial, 0), scan);
+      for (String wanted : topics) {
+        for (String topic : TopicPatterns.matches(client.admin(), wanted)) {
+          offsets.startAtTail(topic, new OffsetRange.Point(initial, 0), scan);
+        }
       }
     }
     GroupEnd end = untilEnd ? new GroupEnd(offsets, scan, topics, choices, notices) : null;
@@ -161,19 +156,6 @@ final class GroupReader {
     if (end != null) {
       end.commitGaps();
     }
-  }
-
-  private static List<String> names(Admin admin, List<String> topics) {
-    if (!isPattern(topics.get(0))) {
-      return topics;
-    }
-    Pattern glob =
-        Pattern.compile(
-            Pattern.quote(topics.get(0)).replace("*", "\\E.*\\Q").replace("?", "\\E.\\Q"));
-    return admin.listTopics("").stream()
-        .map(Topic::getTopic)
-        .filter(glob.asMatchPredicate())
-        .toList();
   }
 
   private void join(

@@ -9,10 +9,12 @@ import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,19 +28,30 @@ final class RangeReader {
   /** Limits the records that must be compared before the first can be written. */
   private static final long NEWEST_BYTES_MAX = 64 << 20;
 
+  /** Subscriptions share no queue, so an idle reader of several looks at each this often. */
+  private static final Duration TURN = Duration.ofMillis(20);
+
+  /** Each of them may take a stream, which buffers a message. */
+  private static final int FOLLOWED_PARTITIONS_MAX = 256;
+
   private final AlmadiaClient client;
   private final BrokerScan scan;
   private final Request request;
   private final RecordSink sink;
-  private final Consumer<Subscription.Chunk> watcher;
+  private final BiConsumer<String, Subscription.Chunk> watcher;
 
   /** When the first record behind the range's time came; 0 if none has. */
   private long firstLaterNanos;
 
   private boolean isLaterExplained;
 
-  /** Null while the end of what is read is known. */
-  private @Nullable IdleHint waiting;
+  private final IdleHint waiting = new IdleHint();
+
+  /** Partitions whose missed deletes were reported. */
+  private final Set<String> warned = new HashSet<>();
+
+  /** The offsets to read in a topic, and where its records go. */
+  private record TopicRange(String topic, List<Stretch> stretches, Consumer<ReadRecord> each) {}
 
   /**
    * Describes the records to read.
@@ -50,12 +63,13 @@ final class RangeReader {
    *     if that is not known
    */
   record Request(
-      String topic,
+      List<String> topics,
       OffsetRange range,
       List<Integer> partitions,
       ReadOptions options,
       @Nullable Duration latenessMax) {
     Request {
+      topics = List.copyOf(topics);
       partitions = List.copyOf(partitions);
     }
   }
@@ -63,13 +77,13 @@ final class RangeReader {
   /**
    * A reading that has not begun.
    *
-   * @param watcher hears how far each partition is
+   * @param watcher hears how far each partition is, with its name for messages
    */
   RangeReader(
       AlmadiaClient client,
       Request request,
       RecordSink sink,
-      Consumer<Subscription.Chunk> watcher) {
+      BiConsumer<String, Subscription.Chunk> watcher) {
     this.client = client;
     this.scan = new BrokerScan(client, sink::say);
     this.request = request;
@@ -78,27 +92,53 @@ final class RangeReader {
   }
 
   /**
-   * Reads until the end of the range, or the sink has enough.
+   * Reads until the end of the range, or the sink has enough. Ranges that end are read topic by
+   * topic.
    *
    * @param skipsLost whether records that are gone are passed over
    */
   void run(boolean skipsLost) {
-    TimeWindow times = request.range().times();
-    RangeResolver lookup = lookup();
-    List<Stretch> stretches = lookup.stretches(request.range(), skipsLost, request.latenessMax());
+    // Every range is resolved first, so all end where they did when the command began.
+    List<TopicRange> ranges =
+        request.topics().stream().map(topic -> resolve(topic, skipsLost)).toList();
     if (request.range().to() == null) {
-      waiting = new IdleHint(lookup.behind(), lookup.hasRecords());
+      checkStreams(ranges);
+      waiting.start();
+      boolean _ = read(ranges);
+      return;
     }
-    boolean _ =
-        read(
-            stretches,
-            record -> {
-              if (times.contains(record.timestampMs()) && !lookup.isEarly(record)) {
-                boolean unusedToo = sink.write(request.topic(), record);
-              } else if (record.timestampMs() >= times.toMs()) {
-                explainLater();
-              }
-            });
+    for (TopicRange range : ranges) {
+      if (!sink.wantsMore() || !read(List.of(range))) {
+        return;
+      }
+    }
+  }
+
+  private TopicRange resolve(String topic, boolean skipsLost) {
+    TimeWindow times = request.range().times();
+    RangeResolver lookup = lookup(topic);
+    List<Stretch> stretches = lookup.stretches(request.range(), skipsLost, request.latenessMax());
+    waiting.add(topic, lookup);
+    return new TopicRange(
+        topic,
+        stretches,
+        record -> {
+          if (times.contains(record.timestampMs()) && !lookup.isEarly(record)) {
+            boolean _ = sink.write(topic, record);
+          } else if (record.timestampMs() >= times.toMs()) {
+            explainLater();
+          }
+        });
+  }
+
+  private static void checkStreams(List<TopicRange> ranges) {
+    int partitions = ranges.stream().mapToInt(range -> range.stretches().size()).sum();
+    if (ranges.size() > 1 && partitions > FOLLOWED_PARTITIONS_MAX) {
+      throw CliException.usage(
+          ("these topics have " + Units.count(partitions) + " partitions, and consume follows at")
+              + (" most " + FOLLOWED_PARTITIONS_MAX + " of several topics without a group;")
+              + " name fewer, or add --until-end or -g GROUP");
+    }
   }
 
   /** With a long topic a person at a terminal would wonder what there is to wait for. */
@@ -113,41 +153,42 @@ final class RangeReader {
     }
   }
 
-  private RangeResolver lookup() {
-    return new RangeResolver(client.admin(), scan, request.topic(), request.partitions());
+  private RangeResolver lookup(String topic) {
+    return new RangeResolver(client.admin(), scan, topic, request.partitions());
   }
 
   /**
    * Reads the last records of the whole topic, not of each partition, in the order in which they
-   * came, and goes on behind them if the range has no end.
+   * came, and goes on behind them if the range has no end. The request has one topic.
    */
   void runNewest(boolean skipsLost) {
+    String topic = request.topics().getFirst();
     long wanted = request.range().from().position().getTailRecords();
     OffsetRange tail = new OffsetRange(request.range().from(), OffsetRange.end());
-    List<Stretch> tails = lookup().stretches(tail, skipsLost, null);
+    List<Stretch> tails = lookup(topic).stretches(tail, skipsLost, null);
     NewestRecords newest = new NewestRecords(wanted);
-    boolean isRead =
-        read(
-            tails,
-            record -> {
-              newest.add(record);
-              checkSize(newest, wanted);
-            });
+    Consumer<ReadRecord> keep =
+        record -> {
+          newest.add(record);
+          checkSize(newest, wanted);
+        };
+    boolean isRead = read(List.of(new TopicRange(topic, tails, keep)));
     for (ReadRecord record : newest.inOrder()) {
-      if (!sink.write(request.topic(), record)) {
+      if (!sink.write(topic, record)) {
         break;
       }
     }
     if (sink.flush() && isRead && sink.wantsMore() && request.range().to() == null) {
-      waiting = new IdleHint(Set.of(), true);
-      boolean _ =
-          read(
-              tails.stream()
-                  .map(t -> new Stretch(t.partition(), t.endOffset(), Stretch.NO_END))
-                  .toList(),
-              record -> {
-                boolean unusedToo = sink.write(request.topic(), record);
-              });
+      waiting.start();
+      List<Stretch> later =
+          tails.stream()
+              .map(t -> new Stretch(t.partition(), t.endOffset(), Stretch.NO_END))
+              .toList();
+      Consumer<ReadRecord> write =
+          record -> {
+            boolean _ = sink.write(topic, record);
+          };
+      boolean _ = read(List.of(new TopicRange(topic, later, write)));
     }
   }
 
@@ -162,85 +203,112 @@ final class RangeReader {
     }
   }
 
-  /** False if nobody reads the output any more. */
-  private boolean read(List<Stretch> stretches, Consumer<ReadRecord> each) {
-    try (Subscription subscription =
-        client.subscribe(request.topic(), stretches, request.options())) {
-      if (request.partitions().isEmpty()
-          && stretches.stream().allMatch(one -> one.endOffset() == Stretch.NO_END)) {
-        subscription.followGrowth();
-      }
-      if (request.range().from().position().hasEarliest()) {
-        subscription.followLogStart();
-      }
-      Set<Integer> warned = new HashSet<>();
-      while (!subscription.isDone() && sink.wantsMore()) {
-        Subscription.Chunk chunk = scan.poll(subscription);
-        if (chunk != null) {
-          take(chunk, each);
-          if (subscription.mayHaveMissedDeletes(chunk.partition())
-              && warned.add(chunk.partition())) {
-            sink.say("partition " + chunk.partition() + ": " + DELETES_MISSED);
+  /** Reads the topics side by side. False if nobody reads the output any more. */
+  private boolean read(List<TopicRange> ranges) {
+    List<Subscription> subscriptions = new ArrayList<>();
+    try {
+      ranges.forEach(range -> subscriptions.add(subscribe(range)));
+      Duration idleWait = ranges.size() == 1 ? BrokerScan.POLL : TURN;
+      boolean isIdle = false;
+      while (!subscriptions.stream().allMatch(Subscription::isDone) && sink.wantsMore()) {
+        // A quiet topic must not slow a busy one, so only a round after an idle one waits.
+        Duration wait = isIdle ? idleWait : Duration.ZERO;
+        isIdle = true;
+        for (int i = 0; i < ranges.size() && sink.wantsMore(); i++) {
+          Subscription.Chunk chunk = scan.poll(subscriptions.get(i), i == 0 ? wait : Duration.ZERO);
+          isIdle &= chunk == null;
+          if (chunk != null && !take(ranges.get(i), subscriptions.get(i), chunk)) {
+            return false;
           }
         }
-        boolean isRead =
-            (chunk == null || chunk.records().isEmpty()) ? sink.hasReader() : sink.flush();
-        if (!isRead) {
+        if (isIdle && !sink.hasReader()) {
           return false;
         }
-        // The hint must follow the records, which are only on the screen after the flush.
-        if (chunk != null && waiting != null) {
-          waiting.note(chunk);
-        }
       }
+      return true;
+    } finally {
+      subscriptions.forEach(Subscription::close);
     }
-    return true;
   }
 
-  private void take(Subscription.Chunk chunk, Consumer<ReadRecord> each) {
+  private Subscription subscribe(TopicRange range) {
+    Subscription subscription =
+        client.subscribe(range.topic(), range.stretches(), request.options());
+    if (request.partitions().isEmpty()
+        && range.stretches().stream().allMatch(one -> one.endOffset() == Stretch.NO_END)) {
+      subscription.followGrowth();
+    }
+    if (request.range().from().position().hasEarliest()) {
+      subscription.followLogStart();
+    }
+    return subscription;
+  }
+
+  /** False if nobody reads the output any more. */
+  private boolean take(TopicRange range, Subscription subscription, Subscription.Chunk chunk) {
+    String name = nameOf(range.topic(), chunk.partition());
     if (chunk.lostRecords() > 0) {
       sink.say(
           String.format(
               Locale.ROOT,
-              "partition %d: up to %s removed before they were read; continuing at offset %d",
-              chunk.partition(),
+              "partition %s: up to %s removed before they were read; continuing at offset %d",
+              name,
               Units.records(chunk.lostRecords()),
               chunk.nextOffset()));
     }
-    chunk.records().forEach(each);
-    watcher.accept(chunk);
+    chunk.records().forEach(range.each());
+    watcher.accept(name, chunk);
+    if (subscription.mayHaveMissedDeletes(chunk.partition()) && warned.add(name)) {
+      sink.say("partition " + name + ": " + DELETES_MISSED);
+    }
+    if (!(chunk.records().isEmpty() ? sink.hasReader() : sink.flush())) {
+      return false;
+    }
+    // The hint must follow the records, which are only on the screen after the flush.
+    if (chunk.caughtUp()) {
+      waiting.caughtUp(name);
+    }
+    return true;
+  }
+
+  private String nameOf(String topic, int partition) {
+    return (request.topics().size() > 1 ? topic + "/" : "") + partition;
   }
 
   /** Says once, when all is read that was there, that the command waits for more. */
   private final class IdleHint {
-    private final Set<Integer> behind;
-    private final boolean hasOlder;
+    /** Partitions with records that are still to be read. */
+    private final Set<String> behind = new HashSet<>();
 
-    /**
-     * Says so now if nothing is behind.
-     *
-     * @param behind partitions with records that are still to be read
-     * @param hasRecords whether the topic has any
-     */
-    private IdleHint(Set<Integer> behind, boolean hasRecords) {
-      this.behind = new HashSet<>(behind);
-      this.hasOlder = hasRecords && request.range().from().equals(OffsetRange.end());
+    private boolean hasRecords;
+    private boolean isStarted;
+
+    private void add(String topic, RangeResolver resolved) {
+      resolved.behind().forEach(partition -> behind.add(nameOf(topic, partition)));
+      hasRecords |= resolved.hasRecords();
+    }
+
+    /** Only a read without an end calls this. It says so now if nothing is behind. */
+    private void start() {
+      isStarted = true;
       if (behind.isEmpty()) {
         say();
       }
     }
 
-    private void note(Subscription.Chunk chunk) {
-      if (chunk.caughtUp() && behind.remove(chunk.partition()) && behind.isEmpty()) {
+    private void caughtUp(String partition) {
+      if (isStarted && behind.remove(partition) && behind.isEmpty()) {
         say();
       }
     }
 
     private void say() {
+      List<String> topics = request.topics();
+      boolean hasOlder = hasRecords && request.range().from().equals(OffsetRange.end());
       sink.hint(
-          "waiting for new records of '"
-              + request.topic()
-              + (hasOlder ? "' (--offset start shows older ones)" : "'")
+          "waiting for new records of "
+              + (topics.size() == 1 ? "'" + topics.getFirst() + "'" : topics.size() + " topics")
+              + (hasOlder ? " (--offset start shows older ones)" : "")
               + "; Ctrl-C ends it");
     }
   }

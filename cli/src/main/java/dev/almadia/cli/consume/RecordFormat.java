@@ -9,25 +9,36 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Json;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.text.RecordJson;
-import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Header;
+import dev.almadia.v1.Record;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeFormatterBuilder;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The format strings of {@code consume -f}: {@code %t} topic, {@code %p} partition, {@code %o}
  * offset, {@code %T} time in milliseconds, {@code %k} key, {@code %v} value, {@code %h} headers,
- * {@code %m} the Protobuf message of a decoded value, {@code %%} a percent sign; after k and v
- * {@code {hex}}, {@code {base64}} or {@code {json}}; the escapes of C. Immutable.
+ * {@code %m} the Protobuf message of a decoded value, {@code %%} a percent sign; {@code %T{iso}} a
+ * readable time, {@code %h{NAME}} one header; after that and after k and v {@code {hex}}, {@code
+ * {base64}}, {@code {json}} or an {@link IntegerType}; the escapes of C. Immutable.
  */
 final class RecordFormat {
   private static final String LETTERS = "tpoTkvhm";
+  private static final String ENCODINGS =
+      "after %k, %v and %h{NAME} there may be {hex}, {base64}, {json}, or an integer from {int8}"
+          + " to {int64}, with u for unsigned and le for little-endian, as in {uint32le}";
+  private static final DateTimeFormatter ISO_TIME =
+      new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
   private final List<Part> parts;
 
@@ -37,6 +48,11 @@ final class RecordFormat {
 
   private interface Part {
     void write(String topic, ReadRecord read, DecodedRecord decoded, ByteArrayOutputStream out);
+  }
+
+  /** Writes a key, a value or a header's value, which is null if it is absent. */
+  private interface Encoding {
+    void write(@Nullable ByteString bytes, ByteArrayOutputStream out);
   }
 
   /**
@@ -103,44 +119,52 @@ final class RecordFormat {
     }
     char letter = format.charAt(i);
     int next = i + 1;
-    String modifier = "";
-    if (next < format.length() && format.charAt(next) == '{') {
+    List<String> modifiers = new ArrayList<>();
+    // Only a header has two: its name and its encoding. A further brace is text.
+    while (format.startsWith("{", next) && modifiers.size() < (letter == 'h' ? 2 : 1)) {
       int close = format.indexOf('}', next);
-      modifier = close < 0 ? "" : format.substring(next + 1, close);
-      boolean fits =
-          (letter == 'k' || letter == 'v') && List.of("hex", "base64", "json").contains(modifier);
-      if (!fits) {
-        throw bad(format, "after %k and %v there may be {hex}, {base64} or {json}");
+      if (close <= next + 1) {
+        throw bad(format, "the { after %" + letter + " needs a word and a }");
       }
+      modifiers.add(format.substring(next + 1, close));
       next = close + 1;
     }
-    parts.add(part(letter, modifier));
+    parts.add(part(format, letter, modifiers));
     return next;
   }
 
-  private static Part part(char letter, String modifier) {
+  private static Part part(String format, char letter, List<String> modifiers) {
+    String modifier = modifiers.isEmpty() ? "" : modifiers.getFirst();
+    if (letter == 'k' || letter == 'v') {
+      return content(letter == 'k', modifier, encoding(format, modifier));
+    }
+    if (letter == 'h' && !modifiers.isEmpty()) {
+      if (modifier.contains("%")) {
+        throw bad(format, "%h prints all headers, and %h{NAME} the value of one");
+      }
+      Encoding encoding = encoding(format, modifiers.size() > 1 ? modifiers.getLast() : "");
+      return (topic, read, decoded, out) -> encoding.write(header(read, modifier), out);
+    }
+    if (letter == 'T' && modifier.equals("iso")) {
+      return (topic, read, decoded, out) -> text(isoTime(read.timestampMs()), out);
+    }
+    if (!modifier.isEmpty()) {
+      throw bad(
+          format, letter == 'T' ? "after %T there may be {iso}" : "%" + letter + " takes no {...}");
+    }
     return switch (letter) {
       case 't' -> (topic, read, decoded, out) -> text(topic, out);
       case 'p' -> (topic, read, decoded, out) -> text(String.valueOf(read.partition()), out);
       case 'o' -> (topic, read, decoded, out) -> text(String.valueOf(read.offset()), out);
       case 'T' -> (topic, read, decoded, out) -> text(String.valueOf(read.timestampMs()), out);
       case 'm' -> (topic, read, decoded, out) -> text(decoded.getValue().getMessageName(), out);
-      case 'k' ->
-          (topic, read, decoded, out) ->
-              content(
-                  read.record().hasKey() ? read.record().getKey() : null,
-                  decoded.getKey(),
-                  modifier,
-                  out);
-      case 'v' ->
-          (topic, read, decoded, out) ->
-              content(
-                  read.record().hasValue() ? read.record().getValue() : null,
-                  decoded.getValue(),
-                  modifier,
-                  out);
       default -> (topic, read, decoded, out) -> headers(read, out);
     };
+  }
+
+  /** Writes a time in UTC and always with milliseconds, so that times line up and sort. */
+  static String isoTime(long timeMs) {
+    return ISO_TIME.format(Instant.ofEpochMilli(timeMs));
   }
 
   private static void text(String text, ByteArrayOutputStream out) {
@@ -148,28 +172,45 @@ final class RecordFormat {
   }
 
   /** Decoded data is JSON, unless the format asks for the stored bytes. */
-  private static void content(
-      @Nullable ByteString bytes, DecodedData decoded, String modifier, ByteArrayOutputStream out) {
-    if (decoded.getJson().isEmpty() || !(modifier.isEmpty() || modifier.equals("json"))) {
-      bytes(bytes, modifier, out);
-    } else {
-      // In JSON, a line break can only stand between tokens.
-      text(decoded.getJson().replace('\n', ' ').replace('\r', ' '), out);
-    }
+  private static Part content(boolean isKey, String modifier, Encoding encoding) {
+    boolean takesDecoded = modifier.isEmpty() || modifier.equals("json");
+    return (topic, read, decoded, out) -> {
+      Record record = read.record();
+      String json = (isKey ? decoded.getKey() : decoded.getValue()).getJson();
+      if (takesDecoded && !json.isEmpty()) {
+        // In JSON, a line break can only stand between tokens.
+        text(json.replace('\n', ' ').replace('\r', ' '), out);
+      } else if (isKey) {
+        encoding.write(record.hasKey() ? record.getKey() : null, out);
+      } else {
+        encoding.write(record.hasValue() ? record.getValue() : null, out);
+      }
+    };
   }
 
-  private static void bytes(
-      @Nullable ByteString bytes, String modifier, ByteArrayOutputStream out) {
-    if (bytes == null) {
-      text(modifier.equals("json") ? "null" : "", out);
-      return;
+  private static Encoding encoding(String format, String name) {
+    return switch (name) {
+      case "" -> (bytes, out) -> out.writeBytes(bytes == null ? new byte[0] : bytes.toByteArray());
+      case "hex" -> asText("", bytes -> HexFormat.of().formatHex(bytes.toByteArray()));
+      case "base64" -> asText("", bytes -> Base64.getEncoder().encodeToString(bytes.toByteArray()));
+      case "json" -> asText("null", RecordFormat::json);
+      default ->
+          asText("", IntegerType.named(name).orElseThrow(() -> bad(format, ENCODINGS))::text);
+    };
+  }
+
+  private static Encoding asText(String absent, Function<ByteString, String> present) {
+    return (bytes, out) -> text(bytes == null ? absent : present.apply(bytes), out);
+  }
+
+  /** Of several headers with one name the last counts, as in Kafka's clients. */
+  private static @Nullable ByteString header(ReadRecord read, String name) {
+    for (Header header : read.record().getHeadersList().reversed()) {
+      if (header.getKey().equals(name)) {
+        return header.getValueIsNull() && header.getValue().isEmpty() ? null : header.getValue();
+      }
     }
-    switch (modifier) {
-      case "hex" -> text(HexFormat.of().formatHex(bytes.toByteArray()), out);
-      case "base64" -> text(Base64.getEncoder().encodeToString(bytes.toByteArray()), out);
-      case "json" -> text(json(bytes), out);
-      default -> out.writeBytes(bytes.toByteArray());
-    }
+    return null;
   }
 
   /** JSON as it is; other text as a JSON string; other bytes as a JSON string of base64. */

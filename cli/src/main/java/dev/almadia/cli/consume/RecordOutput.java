@@ -26,10 +26,16 @@ final class RecordOutput {
   private String waitingTopic = "";
   private long waitingBytes;
   private long failures;
+  private boolean isBegun;
 
   /** The bytes that stand for a record. */
   interface Form {
     byte[] format(String topic, ReadRecord read, DecodedRecord decoded);
+
+    /** The text before the first record. */
+    default String head() {
+      return "";
+    }
   }
 
   /** Without a decoder, it prints each record at once, as it is stored. */
@@ -60,8 +66,12 @@ final class RecordOutput {
     return console.flush();
   }
 
-  /** Says how many records were not decoded, unless each of them was named. */
-  void sayFailures() {
+  /**
+   * Ends a read that succeeded. Says how many records were not decoded, unless each of them was
+   * named.
+   */
+  void end() {
+    begin();
     if (failures > FAILURES_NAMED) {
       console.say("almadia: " + Units.records(failures) + " could not be decoded");
     }
@@ -82,7 +92,16 @@ final class RecordOutput {
     }
   }
 
+  /** The head waits for a record or the end, so that a read that fails at once prints nothing. */
+  private void begin() {
+    if (!isBegun) {
+      isBegun = true;
+      console.out().print(form.head());
+    }
+  }
+
   private void print(String topic, ReadRecord read, DecodedRecord decoded) {
+    begin();
     byte[] bytes = form.format(topic, read, decoded);
     console.out().write(bytes, 0, bytes.length);
   }

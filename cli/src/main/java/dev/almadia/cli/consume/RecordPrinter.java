@@ -32,8 +32,9 @@ final class RecordPrinter {
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
       description =
-          "%%t topic, %%p partition, %%o offset, %%T time (ms), %%k key, %%v value, %%h headers, %%m decoded Protobuf message;"
-              + " %%k and %%v also with {hex}, {base64}, {json}; \\n, \\t and so on")
+          "%%t topic, %%p partition, %%o offset, %%T time (ms), %%T{iso} readable time, %%k key, %%v value,"
+              + " %%h headers, %%h{NAME} one header, %%m decoded Protobuf message;"
+              + " %%k, %%v and %%h{NAME} also with {hex}, {base64}, {json}, {int32}, {int64}; \\n, \\t and so on")
   private @Nullable String format;
 
   @Option(
@@ -61,17 +62,38 @@ final class RecordPrinter {
     }
   }
 
-  RecordOutput open(Console console, GlobalOptions global, TopicLookup lookup) {
+  /** With several topics, each row of a table begins with its topic. */
+  RecordOutput open(
+      Console console, GlobalOptions global, TopicLookup lookup, boolean hasSeveralTopics) {
     return new RecordOutput(
-        console, form(global, lookup), decodes ? lookup.decoder(message, console) : null);
+        console,
+        form(global, lookup, hasSeveralTopics),
+        decodes ? lookup.decoder(message, console) : null);
   }
 
-  private RecordOutput.Form form(GlobalOptions global, TopicLookup lookup) {
+  private RecordOutput.Form form(
+      GlobalOptions global, TopicLookup lookup, boolean hasSeveralTopics) {
     if (format != null) {
       return RecordFormat.parse(format)::format;
     }
     GlobalOptions.Format form = global.output == null ? GlobalOptions.Format.jsonl : global.output;
-    return (topic, read, decoded) -> render(form, lookup, topic, read, decoded);
+    return switch (form) {
+      case csv -> new RecordCsv((topic, read) -> partitionCount(lookup, topic, read));
+      case table ->
+          (topic, read, decoded) -> row(hasSeveralTopics ? topic + "  " : "", read, decoded);
+      case json, jsonl, yaml ->
+          (topic, read, decoded) -> document(form, lookup, topic, read, decoded);
+    };
+  }
+
+  /** Returns 0 if it is unknown. A record of a higher partition shows that the topic has grown. */
+  private int partitionCount(TopicLookup lookup, String topic, ReadRecord read) {
+    return partitionCounts.compute(
+        topic,
+        (_, known) ->
+            known != null && (known == 0 || known > read.partition())
+                ? known
+                : lookup.partitionsOf(topic));
   }
 
   /**
@@ -82,20 +104,13 @@ final class RecordPrinter {
     if (!read.record().hasKey()) {
       return;
     }
-    // A record of a higher partition shows that the topic has grown.
-    int count =
-        partitionCounts.compute(
-            topic,
-            (_, known) ->
-                known != null && (known == 0 || known > read.partition())
-                    ? known
-                    : lookup.partitionsOf(topic));
+    int count = partitionCount(lookup, topic, read);
     if (count > 0 && KeyHash.partition(read.record().getKey(), count) != read.partition()) {
       json.addProperty("partitions", count);
     }
   }
 
-  private byte[] render(
+  private byte[] document(
       GlobalOptions.Format form,
       TopicLookup lookup,
       String topic,
@@ -105,9 +120,7 @@ final class RecordPrinter {
         new RecordJson.Source(
             topic, read.partition(), read.offset(), read.appendTimeMs(), read.transactionId());
     JsonObject plain = RecordJson.of(source, read.record());
-    if (form != GlobalOptions.Format.table) {
-      notePlacement(plain, lookup, topic, read);
-    }
+    notePlacement(plain, lookup, topic, read);
     boolean isPlain = !decoded.hasKey() && !decoded.hasValue();
     Supplier<String> line =
         () -> isPlain ? Json.compact(plain) : DecodedJson.line(plain, read.record(), decoded);
@@ -121,21 +134,23 @@ final class RecordPrinter {
     String text =
         switch (form) {
           case json -> tree.get().map(Json::pretty).orElseGet(line) + "\n";
-          case jsonl -> line.get() + "\n";
           case yaml -> "---\n" + tree.get().map(Yaml::of).orElseGet(() -> line.get() + "\n");
-          case table ->
-              String.format(
-                  Locale.ROOT,
-                  "%d  %d  %s  %s  %s%n",
-                  read.partition(),
-                  read.offset(),
-                  Instant.ofEpochMilli(read.timestampMs()),
-                  shown(read.record().hasKey() ? read.record().getKey() : null, decoded.getKey()),
-                  shown(
-                      read.record().hasValue() ? read.record().getValue() : null,
-                      decoded.getValue()));
+          default -> line.get() + "\n";
         };
     return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static byte[] row(String start, ReadRecord read, DecodedRecord decoded) {
+    return String.format(
+            Locale.ROOT,
+            "%s%d  %d  %s  %s  %s%n",
+            start,
+            read.partition(),
+            read.offset(),
+            Instant.ofEpochMilli(read.timestampMs()),
+            shown(read.record().hasKey() ? read.record().getKey() : null, decoded.getKey()),
+            shown(read.record().hasValue() ? read.record().getValue() : null, decoded.getValue()))
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   private static String shown(@Nullable ByteString bytes, DecodedData decoded) {

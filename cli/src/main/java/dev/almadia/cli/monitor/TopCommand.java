@@ -90,6 +90,7 @@ public final class TopCommand extends ClientCommand {
       TopView view = new TopView(before, now, sort);
       String text =
           switch (global.format()) {
+            case csv -> throw new IllegalStateException("the parser refuses -o csv");
             case table -> view.text(rows > 0 ? rows : 40) + (once ? "" : "\n");
             case json -> Json.pretty(view.json()) + "\n";
             case jsonl -> Json.compact(view.json()) + "\n";

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.v1.DecodedRecord;
+import dev.almadia.v1.Header;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import java.nio.charset.StandardCharsets;
@@ -88,6 +89,45 @@ class RangeAndFormatTest {
   }
 
   @Test
+  void aReadableTimeAlwaysHasMilliseconds() {
+    ReadRecord read = new ReadRecord(0, 0, NOW.toEpochMilli(), Record.getDefaultInstance());
+    assertThat(format("%T{iso}", read)).isEqualTo("2026-11-22T12:00:00.000Z");
+  }
+
+  @Test
+  void aHeaderByNameIsTheLastOfThatName() {
+    Record.Builder record = Record.newBuilder();
+    record.addHeadersBuilder().setKey("a").setValue(ByteString.copyFromUtf8("first"));
+    record.addHeadersBuilder().setKey("a").setValue(ByteString.copyFromUtf8("last"));
+    record.addHeadersBuilder().setKey("n").setValue(ByteString.fromHex("0000002a"));
+    record.addHeaders(Header.newBuilder().setKey("null").setValueIsNull(true));
+    assertThat(
+            format(
+                "%h{a}|%h{A}|%h{n}{int32}|%h{null}{json}", new ReadRecord(0, 0, 9, record.build())))
+        .isEqualTo("last||42|null");
+  }
+
+  private static String key(String format, String hex) {
+    Record record = Record.newBuilder().setKey(ByteString.fromHex(hex)).build();
+    return format(format, new ReadRecord(0, 0, 9, record));
+  }
+
+  @Test
+  void integersAreSignedAndBigEndianUnlessTheirNameSaysOtherwise() {
+    assertThat(key("%k{int8} %k{uint8}", "ff")).isEqualTo("-1 255");
+    assertThat(key("%k{int16} %k{int16le} %k{uint16le}", "01ff")).isEqualTo("511 -255 65281");
+    assertThat(key("%k{int64} %k{uint64}", "fffffffffffffffe"))
+        .isEqualTo("-2 18446744073709551614");
+  }
+
+  @Test
+  void anIntegerOfAnotherLengthPrintsNoNumber() {
+    assertThat(key("%k{int32}", "000000000000002a")).isEqualTo("(8 bytes, not int32)");
+    assertThat(key("%k{int64}", "2a")).isEqualTo("(1 byte, not int64)");
+    assertThat(key("%k{int32}|%v{int32}", "")).isEqualTo("(0 bytes, not int32)|");
+  }
+
+  @Test
   void formatsWriteWhatTheyName() {
     Record record =
         Record.newBuilder()
@@ -102,7 +142,21 @@ class RangeAndFormatTest {
         .isEqualTo("6b {\"a\":1} \"k\" aw==");
     assertThat(format("%k|%v|%v{json}", new ReadRecord(0, 0, 9, Record.getDefaultInstance())))
         .isEqualTo("||null");
-    for (String bad : List.of("%x", "%", "%k{foo}", "%o{hex}", "%k{hex", "\\q", "\\x4")) {
+    for (String bad :
+        List.of(
+            "%x",
+            "%",
+            "%k{foo}",
+            "%o{hex}",
+            "%k{hex",
+            "%k{}",
+            "%k{int24}",
+            "%T{hex}",
+            "%h{}",
+            "%h{a}{foo}",
+            "%h{%k=%v}",
+            "\\q",
+            "\\x4")) {
       assertThatThrownBy(() -> RecordFormat.parse(bad))
           .as(bad)
           .isInstanceOf(CliException.class)

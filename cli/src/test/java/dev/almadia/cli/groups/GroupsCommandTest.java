@@ -294,7 +294,6 @@ class GroupsCommandTest {
     cli.run("groups seek billing --to end --shift 1").refuses(ExitCode.USAGE, "one of");
     cli.run("groups seek billing --to 5:9").refuses(ExitCode.USAGE, "one position");
     cli.run("groups seek billing --to end -p 1").refuses(ExitCode.USAGE, "exactly one topic");
-    cli.run("consume a b").refuses(ExitCode.USAGE, "several topics need a group");
     cli.run("consume -g g a -O start").refuses(ExitCode.USAGE, "--from");
     cli.run("consume a --from end").refuses(ExitCode.USAGE, "need a group");
     cli.run("consume -g g a --from 5:9").refuses(ExitCode.USAGE, "one position");

@@ -66,17 +66,22 @@ public final class RecordJson {
       object.addProperty("transactionId", source.transactionId());
     }
     if (record.getHeadersCount() > 0) {
-      JsonArray headers = new JsonArray();
-      for (Header header : record.getHeadersList()) {
-        JsonObject item = new JsonObject();
-        item.addProperty("key", header.getKey());
-        boolean isNull = header.getValueIsNull() && header.getValue().isEmpty();
-        put(item, "value", isNull ? null : header.getValue());
-        headers.add(item);
-      }
-      object.add("headers", headers);
+      object.add("headers", headers(record));
     }
     return object;
+  }
+
+  /** The member {@code headers} of a record's line. */
+  public static JsonArray headers(Record record) {
+    JsonArray headers = new JsonArray();
+    for (Header header : record.getHeadersList()) {
+      JsonObject item = new JsonObject();
+      item.addProperty("key", header.getKey());
+      boolean isNull = header.getValueIsNull() && header.getValue().isEmpty();
+      put(item, "value", isNull ? null : header.getValue());
+      headers.add(item);
+    }
+    return headers;
   }
 
   private static void put(JsonObject object, String field, @Nullable ByteString bytes) {
