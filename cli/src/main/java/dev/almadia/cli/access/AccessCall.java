@@ -85,7 +85,7 @@ final class AccessCall {
                     + known.stream().map(AccessCall::word).collect(Collectors.joining(", "))));
   }
 
-  /** A table cell. Callers choose their own names, so control characters are removed. */
+  /** A table cell for a name that a caller chose, which may be empty or long. */
   static String cell(String text) {
     return text.isEmpty() ? "-" : Errors.oneLine(text);
   }

@@ -93,7 +93,7 @@ final class ClusterWatchCommand extends ClientCommand {
         boolean isGap = event.getType().equals(ClusterWatch.RESUMED);
         if (wanted.isEmpty() || isGap || wanted.contains(event.getType())) {
           written++;
-          console.out().print(text(event));
+          console.out().print(console.escaped(text(event)));
           if (!console.flush()) {
             return ExitCode.OK;
           }

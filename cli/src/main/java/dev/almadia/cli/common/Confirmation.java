@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.common;
 
+import dev.almadia.codec.text.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +25,7 @@ public final class Confirmation {
     if (!console.inIsTerminal()) {
       throw CliException.usage(needs);
     }
-    console.err().print(warning + " Type " + name + " to continue: ");
+    console.err().print(Terminal.escapeLines(warning + " Type " + name + " to continue: "));
     console.err().flush();
     if (!line(console).strip().equals(name)) {
       throw new CliException(ExitCode.FAILED, "nothing was done: you did not type '" + name + "'");

@@ -2,6 +2,7 @@
 package dev.almadia.cli.common;
 
 import dev.almadia.cli.text.LineWrapper;
+import dev.almadia.codec.text.Terminal;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -63,7 +64,14 @@ public record Console(
     return outIsTerminal ? Stty.size().columns() : Integer.MAX_VALUE;
   }
 
-  public void say(String line) {
+  /** Returns data as standard output may get it: escaped on a terminal, and exact elsewhere. */
+  public String escaped(String data) {
+    return outIsTerminal ? Terminal.escapeLines(data) : data;
+  }
+
+  /** Prints a message. It is always escaped, because logs are read on terminals too. */
+  public void say(String message) {
+    String line = Terminal.escapeLines(message);
     // Where the terminal ends is asked only if that matters.
     boolean isLong = errIsTerminal && line.length() >= SHORT_LINE_CHARS;
     err.println(isLong ? LineWrapper.parts(line, Stty.size().columns()) : line);

@@ -229,7 +229,7 @@ public final class Errors {
     return lines;
   }
 
-  /** Text without line breaks and control characters, at most 1,000 characters. */
+  /** The first 1,000 characters of a text, on one line and escaped for a terminal. */
   public static String oneLine(String text) {
     return Excerpts.oneLine(text);
   }

@@ -6,10 +6,10 @@ import com.google.protobuf.Message;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Yaml;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Writes one response in the requested output format. */
 public final class Output {
@@ -27,13 +27,7 @@ public final class Output {
 
   /** Prints a list: one document as JSON or YAML, one item per line as JSON lines. */
   public void list(Message whole, List<? extends Message> items, Table table) {
-    List<JsonElement> lines = new ArrayList<>();
-    if (format == GlobalOptions.Format.jsonl) {
-      items.forEach(item -> lines.add(Json.of(item)));
-      write(whole, lines, table);
-    } else {
-      write(whole, lines, table);
-    }
+    list(whole, items.stream().map(Json::of), table);
   }
 
   public void one(Message message, Table table) {
@@ -63,7 +57,8 @@ public final class Output {
     print(text);
   }
 
-  private void write(Message whole, List<JsonElement> lines, Table table) {
+  /** Prints a list whose JSON lines are not API messages. */
+  public void list(Message whole, Stream<JsonElement> lines, Table table) {
     if (format != GlobalOptions.Format.jsonl) {
       one(whole, table);
       return;
@@ -74,7 +69,7 @@ public final class Output {
   }
 
   private void print(String text) {
-    console.out().print(text);
+    console.out().print(console.escaped(text));
     // A reader that has gone (head, less) is no failure.
     boolean _ = console.flush();
   }

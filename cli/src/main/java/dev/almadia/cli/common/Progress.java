@@ -2,6 +2,7 @@
 package dev.almadia.cli.common;
 
 import dev.almadia.cli.text.Units;
+import dev.almadia.codec.text.Terminal;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -78,7 +79,7 @@ public final class Progress implements AutoCloseable {
 
   private static ProgressBar bar(Console console, GlobalOptions.Color color, Work work) {
     return new ProgressBarBuilder()
-        .setTaskName(work.task())
+        .setTaskName(Terminal.escape(work.task()))
         .setInitialMax(work.total())
         .setUnit(" " + work.unit(), 1)
         .setUpdateIntervalMillis(200)
@@ -97,7 +98,7 @@ public final class Progress implements AutoCloseable {
   public void update() {
     if (bar != null) {
       var _ = bar.stepTo(work.done().getAsLong());
-      var unusedToo = bar.setExtraMessage(work.more().get());
+      var unusedToo = bar.setExtraMessage(Terminal.escape(work.more().get()));
       return;
     }
     long now = System.nanoTime();
@@ -106,11 +107,19 @@ public final class Progress implements AutoCloseable {
     }
     nextLineNanos = now + (isChanging ? CHANGE_NANOS : LINE_NANOS);
     if (isChanging) {
-      console.err().print(CLEAR_LINE + line(now));
+      console.err().print(CLEAR_LINE + Terminal.escape(line(now)));
       console.err().flush();
     } else {
       console.say(line(now));
     }
+  }
+
+  /** Prints a message in the place of the display, which the next update draws below it. */
+  public void say(String message) {
+    if (console.errIsTerminal()) {
+      console.err().print(CLEAR_LINE);
+    }
+    console.say(message);
   }
 
   private String line(long now) {

@@ -4,6 +4,7 @@ package dev.almadia.cli.mirrors;
 import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
+import dev.almadia.codec.text.Terminal;
 import dev.almadia.v1.DescribeMirrorResponse;
 import dev.almadia.v1.Mirror;
 import dev.almadia.v1.MirrorCompleteness;
@@ -169,6 +170,6 @@ final class MirrorView {
   }
 
   private static String line(String subject, MirrorNote note) {
-    return (subject + note.getCode() + ": " + note.getMessage()).replaceAll("\\p{Cc}", " ") + "\n";
+    return Terminal.escape(subject + note.getCode() + ": " + note.getMessage()) + "\n";
   }
 }

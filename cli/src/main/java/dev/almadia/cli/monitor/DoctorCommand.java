@@ -73,7 +73,7 @@ public final class DoctorCommand extends ClientCommand {
     }
     DoctorReport report = report();
     if (format == ReportFormat.nagios) {
-      console.out().println(report.nagiosLine());
+      console.out().println(console.escaped(report.nagiosLine()));
       boolean _ = console.flush();
       return report.nagiosExitCode();
     }

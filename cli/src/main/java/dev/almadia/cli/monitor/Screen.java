@@ -4,6 +4,7 @@ package dev.almadia.cli.monitor;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.common.Stty;
+import dev.almadia.codec.text.Terminal;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +65,7 @@ final class Screen implements AutoCloseable {
     Stty.Size size = Stty.size();
     StringBuilder text = new StringBuilder(HOME);
     int lines = 0;
-    for (String line : page.split("\n", -1)) {
+    for (String line : Terminal.escapeLines(page).split("\n", -1)) {
       if (++lines >= size.lines()) {
         break;
       }

@@ -96,7 +96,7 @@ public final class TopCommand extends ClientCommand {
             case jsonl -> Json.compact(view.json()) + "\n";
             case yaml -> "---\n" + Yaml.of(view.json());
           };
-      console.out().print(text);
+      console.out().print(console.escaped(text));
       before = now;
     } while (console.flush() && !once);
     return ExitCode.OK;

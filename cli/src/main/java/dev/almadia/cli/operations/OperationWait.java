@@ -68,9 +68,7 @@ public final class OperationWait {
     boolean isLong = System.nanoTime() - beganNanos > PATIENCE_NANOS;
     byCode.forEach((code, blockers) -> {
       if ((isLong || OperationView.needsHelp(blockers.get(0))) && told.add(code)) {
-        // Wipes the bar, which is drawn again below.
-        console.say(
-            (console.errIsTerminal() ? "\r\u001b[K" : "") + OperationView.line(code, blockers));
+        progress.say(OperationView.line(code, blockers));
       }
     });
     progress.update();

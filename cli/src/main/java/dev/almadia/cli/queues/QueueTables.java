@@ -19,7 +19,6 @@ import dev.almadia.v1.QueueWorker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import java.util.stream.LongStream;
@@ -28,7 +27,6 @@ import java.util.stream.Stream;
 /** Shows queue groups to people. */
 final class QueueTables {
   private static final int PREVIEW_CHARS = 30;
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]+");
 
   private QueueTables() {}
 
@@ -236,7 +234,7 @@ final class QueueTables {
 
   /** Users' text can neither break a row nor steer the terminal. */
   private static String text(String given) {
-    String line = Errors.oneLine(UNPRINTABLE.matcher(given).replaceAll(" "));
+    String line = Errors.oneLine(given);
     return line.isEmpty() ? "-" : line;
   }
 

@@ -53,11 +53,11 @@ final class SchemaView {
     return table;
   }
 
-  /** The text as a file has it. A terminal gets no control characters, because others wrote it. */
+  /** The text as a file has it. A terminal gets plain line feeds, since it would show CR escaped. */
   static String text(Schema schema, boolean isForTerminal) {
     String text = schema.getText().endsWith("\n") ? schema.getText() : schema.getText() + "\n";
     return isForTerminal
-        ? text.replace("\r\n", "\n").replaceAll("[\\p{Cc}&&[^\\n\\t]]", "?")
+        ? text.replace("\r\n", "\n")
         : text;
   }
 

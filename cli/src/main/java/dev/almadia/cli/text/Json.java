@@ -8,6 +8,7 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import dev.almadia.codec.text.Terminal;
 
 /** Prints JSON, with the protobuf JSON mapping for API messages. */
 public final class Json {
@@ -30,10 +31,10 @@ public final class Json {
   }
 
   public static String pretty(JsonElement element) {
-    return PRETTY.toJson(element);
+    return Terminal.escapeLines(PRETTY.toJson(element));
   }
 
   public static String compact(JsonElement element) {
-    return COMPACT.toJson(element);
+    return Terminal.escape(COMPACT.toJson(element));
   }
 }

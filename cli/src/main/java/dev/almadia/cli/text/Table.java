@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.text;
 
+import dev.almadia.codec.text.Terminal;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,14 +20,14 @@ public final class Table {
     this.headings = List.of(headings);
   }
 
-  /** Adds a row with one cell per heading. */
+  /** Adds a row with one cell per heading. The cells are escaped for a terminal. */
   public Table row(Object... cells) {
     if (cells.length != headings.size()) {
       throw new IllegalArgumentException(cells.length + " cells under " + headings);
     }
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(String.valueOf(cell));
+      row.add(Terminal.escape(String.valueOf(cell)));
     }
     rows.add(row);
     return this;

@@ -5,6 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import dev.almadia.codec.text.Terminal;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -42,7 +43,8 @@ public final class Yaml {
     options.setSplitLines(false);
     StringWriter out = new StringWriter();
     new org.yaml.snakeyaml.Yaml(options).serialize(nodeOf(element), out);
-    return out.toString();
+    // A string with a control character is in double quotes, where an escape means the same.
+    return Terminal.escapeLines(out.toString());
   }
 
   private static Node nodeOf(JsonElement element) {

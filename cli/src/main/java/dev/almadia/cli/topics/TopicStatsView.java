@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.topics;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import dev.almadia.cli.common.Output;
+import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Table;
 import dev.almadia.cli.text.Units;
@@ -65,7 +68,7 @@ final class TopicStatsView {
         "-");
   }
 
-  /** Each JSON line has the form of the whole list, with one topic. */
+  /** Each JSON line is a topic, as in the plain list, with the member {@code stats} if reported. */
   static void print(ListTopicsResponse listed, Output output) {
     Table table =
         new Table(
@@ -76,14 +79,14 @@ final class TopicStatsView {
             "IN/S",
             "OUT/S",
             "PROBLEM");
-    List<ListTopicsResponse> lines = new ArrayList<>();
+    List<JsonElement> lines = new ArrayList<>();
     for (Topic topic : listed.getTopicsList()) {
-      ListTopicsResponse.Builder line = ListTopicsResponse.newBuilder().addTopics(topic);
+      JsonObject line = Json.of(topic).getAsJsonObject();
       TopicStats stats = listed.getStatsMap().get(topic.getTopic());
       if (stats == null) {
         table.row(topic.getTopic(), topic.getPartitions(), "-", "-", "-", "-", "not reported");
       } else {
-        line.putStats(topic.getTopic(), stats);
+        line.add("stats", Json.of(stats));
         table.row(
             topic.getTopic(),
             topic.getPartitions(),
@@ -93,12 +96,12 @@ final class TopicStatsView {
             Units.rounded(stats.getTraffic().getRecordsOutPerSecond()),
             problem(stats));
       }
-      lines.add(line.build());
+      lines.add(line);
     }
     if (listed.getStatsCount() > 1) {
       addTotals(table, listed);
     }
-    output.list(listed, lines, table);
+    output.list(listed, lines.stream(), table);
   }
 
   private static String problem(TopicStats stats) {

@@ -97,7 +97,7 @@ class QueueOperationsTest {
 
     assertThat(out("queues dead-letters #").lines().skip(1))
         .hasSize(3)
-        .allMatch(line -> line.endsWith("no [2J good"));
+        .allMatch(line -> line.endsWith("no \\u001b[2J\\u009bgood"));
     String token = json("queues dead-letters # --limit 2").get("nextPageToken").getAsString();
     assertThat(out("queues dead-letters # --page-token " + token))
         .contains(name + "/0@2")
