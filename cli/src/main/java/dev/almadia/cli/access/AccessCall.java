@@ -33,8 +33,12 @@ final class AccessCall {
   }
 
   <R> R make(Function<AccessAdmin, R> request) {
+    return withClient(client -> request.apply(client.access()));
+  }
+
+  <R> R withClient(Function<AlmadiaClient, R> request) {
     try (AlmadiaClient client = global.connect(global.timeoutOr(TIMEOUT_DEFAULT))) {
-      return request.apply(client.access());
+      return request.apply(client);
     }
   }
 

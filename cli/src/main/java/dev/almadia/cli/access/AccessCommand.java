@@ -99,6 +99,8 @@ public final class AccessCommand {
       if (!done.getChanged()) {
         call.console().say("nothing to do: it was granted before");
       }
+      call.withClient(client -> GrantHints.of(client, wanted))
+          .forEach(hint -> call.console().say("almadia: warning: " + hint));
     }
   }
 

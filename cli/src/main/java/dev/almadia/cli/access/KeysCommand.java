@@ -100,8 +100,19 @@ public final class KeysCommand {
       if (file != null) {
         checkWritable(file);
       }
+      List<String> inherited = call.make(this::rolesWithoutKey);
       CreateApiKeyResponse done =
           call.make(access -> access.createKey(bare(name), valid == null ? Duration.ZERO : valid));
+      if (!inherited.isEmpty()) {
+        call.console()
+            .say(
+                ("almadia: warning: key:"
+                        + bare(name)
+                        + " already has roles, which the new key gets: ")
+                    + (String.join(", ", inherited)
+                        + "; see: almadia access list key:"
+                        + bare(name)));
+      }
       String created =
           "created key:" + done.getKey().getName() + " with id " + done.getKey().getId();
       if (file == null) {
@@ -120,6 +131,17 @@ public final class KeysCommand {
           done.toBuilder().clearToken().build(),
           created + "; its token is in " + file,
           done.getUnconfirmedBrokerIdsList());
+    }
+
+    /** The roles of a name that has no key. A second key is a rotation, which wants them. */
+    private List<String> rolesWithoutKey(AccessAdmin access) {
+      if (bare(name).isEmpty()
+          || access.keys().stream().anyMatch(key -> key.getName().equals(bare(name)))) {
+        return List.of();
+      }
+      return access.bindings("key:" + bare(name)).stream()
+          .map(binding -> AccessCall.word(binding.getRole()))
+          .toList();
     }
 
     private void checkWritable(Path target) {

@@ -70,6 +70,20 @@ class SecureClusterTest {
   }
 
   @Test
+  void aGrantNamesWhatMayBeMistypedAndANewKeyNamesTheRolesThatItInherits() {
+    ok("topics create hinted");
+    assertThat(run("keys create ann").succeeds().err()).doesNotContain("warning");
+    assertThat(run("access grant ann reader --topic hinted").succeeds().err())
+        .contains("its principal is key:ann");
+    assertThat(run("access grant key:anne reader --topic hinte").succeeds().err())
+        .contains("principal key:anne yet", "no topic 'hinte'");
+    assertThat(run("access grant key:ann reader --topic hinted,new-*").succeeds().err()).isEmpty();
+    assertThat(run("keys create ann").succeeds().err()).as("a rotation").doesNotContain("warning");
+    ok("keys delete ann --yes");
+    assertThat(run("keys create ann").succeeds().err()).contains("the new key gets: reader");
+  }
+
+  @Test
   void transactionsNeedOnlyTheRolesOfTheirTopics() {
     ok("topics create in --partitions 3");
     ok("topics create out");
