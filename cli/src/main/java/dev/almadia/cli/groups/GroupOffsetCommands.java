@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.groups;
 
+import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
@@ -15,11 +16,14 @@ import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.codec.text.ShellWords;
+import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.Group;
 import dev.almadia.v1.GroupPartition;
 import dev.almadia.v1.OffsetChange;
+import dev.almadia.v1.PartitionOffset;
 import dev.almadia.v1.ResetOffsetsRequest;
 import dev.almadia.v1.ResetOffsetsResponse;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +33,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that show and set a consumer group's offsets: {@code lag} and {@code seek}. */
+/**
+ * Commands that show and set a consumer group's offsets: {@code lag}, {@code export} and {@code
+ * seek}.
+ */
 final class GroupOffsetCommands {
   private GroupOffsetCommands() {}
 
@@ -103,6 +110,41 @@ final class GroupOffsetCommands {
   }
 
   @Command(
+      name = "export",
+      description = {
+        "Print a group's committed offsets, for groups seek --from-file.",
+        "Each line is TOPIC,PARTITION,OFFSET, as in the files of Kafka's tool."
+      },
+      footer = {"  almadia groups export billing > billing.csv", ""})
+  static final class Export extends AdminCommand {
+    @Parameters(paramLabel = "GROUP", description = "Name of the group")
+    private String group;
+
+    @Override
+    protected int run(Admin admin) {
+      List<PartitionOffset> offsets =
+          admin.groups().get(group, false).getPartitionsList().stream()
+              .filter(GroupPartition::hasCommittedOffset)
+              .map(one ->
+                  PartitionOffset.newBuilder()
+                      .setSource(one.getSource())
+                      .setOffset(one.getCommittedOffset())
+                      .build())
+              .toList();
+      if (offsets.isEmpty()) {
+        throw new CliException(
+            ExitCode.NOT_FOUND, "group '" + group + "' has no committed offsets to export");
+      }
+      output()
+          .tree(
+              Json.of(
+                  CommitOffsetsRequest.newBuilder().setGroup(group).addAllOffsets(offsets).build()),
+              () -> OffsetsFile.text(offsets));
+      return ExitCode.OK;
+    }
+  }
+
+  @Command(
       name = "seek",
       aliases = "reset-offsets",
       description = {
@@ -117,6 +159,7 @@ final class GroupOffsetCommands {
         "  almadia groups seek billing --to 1042 orders -p 3  # past a bad record",
         "  almadia groups seek billing --shift -100",
         "  almadia groups seek billing-test --like billing    # copy a group's offsets",
+        "  almadia groups seek billing --from-file billing.csv",
         ""
       })
   static final class Seek extends ClientCommand {
@@ -141,6 +184,12 @@ final class GroupOffsetCommands {
 
     @Option(names = "--like", paramLabel = "GROUP", description = "Copy the offsets of this group")
     private @Nullable String like;
+
+    @Option(
+        names = "--from-file",
+        paramLabel = "FILE",
+        description = "Take the offsets from lines of TOPIC,PARTITION,OFFSET; see groups export")
+    private @Nullable Path file;
 
     @Option(names = "--shift", paramLabel = "N", description = "Move N offsets forward, or -N back")
     private @Nullable Long shift;
@@ -175,10 +224,9 @@ final class GroupOffsetCommands {
 
     @Override
     public Integer call() {
-      ResetOffsetsRequest request = request();
+      Resets resets = resets();
       try (AlmadiaClient client = global.connect()) {
-        List<OffsetChange> plan =
-            client.admin().groups().resetOffsets(request.toBuilder().setValidateOnly(true).build());
+        List<OffsetChange> plan = resets.plan(client.admin());
         boolean isNew =
             plan.stream().noneMatch(OffsetChange::hasFromOffset)
                 && maybeWarnOfNewGroup(client.admin());
@@ -187,24 +235,38 @@ final class GroupOffsetCommands {
           console.say("dry run: nothing was changed");
           return ExitCode.OK;
         }
-        long skipped = plan.stream().mapToLong(OffsetChange::getSkippedRecords).sum();
-        if (skipped > 0 && !yes) {
-          console.err().print(table(plan).render());
-          Confirmation.ask(
-              console,
-              "Group '" + group + "' will never see " + OffsetCounts.records(skipped) + ".",
-              group,
-              "this skips " + OffsetCounts.records(skipped) + " and needs --yes; see --dry-run");
-        }
-        ResetOffsetsResponse done = client.admin().groups().reset(request);
-        // The answer of the first try was lost: what it did is what was planned.
-        show(done.getDoneBefore() ? plan : done.getChangesList());
+        Resets agreed = yes || isNew ? resets : confirm(client.admin(), resets, plan);
+        show(agreed.apply(client.admin(), plan));
         if (isNew) {
           console.say(
               "created the group; to undo that: almadia groups delete " + ShellWords.quote(group));
         }
         return ExitCode.OK;
       }
+    }
+
+    /** Asks before records are skipped, and returns calls that skip no more than the plan. */
+    private Resets confirm(Admin admin, Resets resets, List<OffsetChange> plan) {
+      long skipped = plan.stream().mapToLong(OffsetChange::getSkippedRecords).sum();
+      if (skipped > 0) {
+        console.err().print(table(plan).render());
+        Confirmation.ask(
+            console,
+            "Group '" + group + "' will never see " + OffsetCounts.records(skipped) + ".",
+            group,
+            "this skips " + OffsetCounts.records(skipped) + " and needs --yes; see --dry-run");
+      }
+      // The end moves with each record. Other targets keep their atomic call unless they moved.
+      List<PartitionOffset> targets = Resets.targetsOf(plan);
+      boolean hasMoved =
+          resets.requests().stream().anyMatch(request -> request.getPosition().hasLatest())
+              || (skipped > 0 && !Resets.targetsOf(resets.plan(admin)).equals(targets));
+      if (!hasMoved) {
+        return resets;
+      }
+      Resets exact = Resets.to(group, targets);
+      List<OffsetChange> _ = exact.plan(admin);
+      return exact;
     }
 
     /** It does not ask, because scripts prepare new groups this way, also on a terminal. */
@@ -231,10 +293,21 @@ final class GroupOffsetCommands {
       }
     }
 
-    private ResetOffsetsRequest request() {
-      if (Stream.of(to, like, shift).filter(one -> one != null).count() != 1) {
-        throw CliException.usage("give the target with one of --to, --like and --shift");
+    private Resets resets() {
+      if (Stream.of(file, to, like, shift).filter(one -> one != null).count() != 1) {
+        throw CliException.usage(
+            "give the target with one of --from-file, --to, --like and --shift");
       }
+      if (file == null) {
+        return new Resets(List.of(request()));
+      }
+      if (!topics.isEmpty() || !partitions.isEmpty()) {
+        throw CliException.usage("--from-file names the partitions itself; leave out TOPIC and -p");
+      }
+      return Resets.to(group, OffsetsFile.read(file));
+    }
+
+    private ResetOffsetsRequest request() {
       if (allTopics && !topics.isEmpty()) {
         throw CliException.usage("give either topics or --all-topics");
       }

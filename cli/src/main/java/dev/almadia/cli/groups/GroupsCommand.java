@@ -44,6 +44,7 @@ import picocli.CommandLine.Parameters;
       GroupOffsetCommands.Lag.class,
       GroupsCommand.Members.class,
       GroupOffsetCommands.Seek.class,
+      GroupOffsetCommands.Export.class,
       GroupsCommand.Pause.class,
       GroupsCommand.Resume.class,
       GroupsCommand.Kick.class,
