@@ -53,12 +53,12 @@ final class SchemaView {
     return table;
   }
 
-  /** The text as a file has it. A terminal gets plain line feeds, since it would show CR escaped. */
+  /**
+   * The text as a file has it. A terminal gets plain line feeds, since it would show CR escaped.
+   */
   static String text(Schema schema, boolean isForTerminal) {
     String text = schema.getText().endsWith("\n") ? schema.getText() : schema.getText() + "\n";
-    return isForTerminal
-        ? text.replace("\r\n", "\n")
-        : text;
+    return isForTerminal ? text.replace("\r\n", "\n") : text;
   }
 
   static String summary(SchemaVersion version) {
