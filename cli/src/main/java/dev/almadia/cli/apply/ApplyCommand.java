@@ -9,6 +9,9 @@ import dev.almadia.cli.operations.WaitOptions;
 import dev.almadia.cli.schemas.SchemaHints;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.FeatureWarnings;
+import dev.almadia.cli.topics.RetentionChange;
+import dev.almadia.cli.topics.TopicConfigs;
+import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -87,12 +90,13 @@ public final class ApplyCommand extends ClientCommand {
         return check ? ExitCode.PRECONDITION : ExitCode.OK;
       }
       console.say(view.summary());
-      confirm(changes.stream().filter(TopicChange::isDestructive).toList());
+      confirm(client.admin(), changes);
       return new PlanExecution(console, global, waiting, client.admin()).run(changes);
     }
   }
 
-  private void confirm(List<TopicChange> destructive) {
+  private void confirm(Admin admin, List<TopicChange> changes) {
+    List<TopicChange> destructive = changes.stream().filter(TopicChange::isDestructive).toList();
     if (yes || destructive.isEmpty()) {
       return;
     }
@@ -104,5 +108,12 @@ public final class ApplyCommand extends ClientCommand {
         "This " + what + ".",
         typed,
         "this " + what + ", and needs --yes; nothing was changed");
+    // Records may have arrived while the question waited.
+    for (TopicChange change : changes) {
+      if (change.action() == TopicChange.Action.UPDATE
+          && change.changedSettings().stream().anyMatch(TopicConfigs::isRetention)) {
+        new RetentionChange(console, global).confirm(admin, change.update(), change.loss());
+      }
+    }
   }
 }

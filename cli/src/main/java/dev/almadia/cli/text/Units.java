@@ -2,8 +2,10 @@
 package dev.almadia.cli.text;
 
 import dev.almadia.codec.text.Quantities;
+import dev.almadia.codec.text.TimestampParser;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -38,6 +40,17 @@ public final class Units {
       case "h" -> Duration.ofHours(number);
       default -> Duration.ofDays(number);
     };
+  }
+
+  /**
+   * Reads a date or a time, in UTC unless it names a zone, or a time ago such as {@code -7d}.
+   *
+   * @throws IllegalArgumentException with one line
+   */
+  public static Instant moment(String text, Instant now) {
+    return text.startsWith("-")
+        ? now.minus(time(text.substring(1)))
+        : TimestampParser.parse(text, ZoneOffset.UTC);
   }
 
   /**

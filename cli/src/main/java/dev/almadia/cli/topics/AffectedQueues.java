@@ -7,6 +7,7 @@ import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.QueueGroup;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Names the queue groups in the plan of a topic's deletion. Stateless. */
 final class AffectedQueues {
@@ -35,8 +36,12 @@ final class AffectedQueues {
   }
 
   private static String line(String title, List<QueueGroup> all, Predicate<QueueGroup> which) {
-    List<String> names =
-        all.stream().filter(which).map(group -> ShellWords.quote(group.getGroup())).toList();
+    return line(title, all.stream().filter(which).map(QueueGroup::getGroup));
+  }
+
+  /** A line with the first names, after a line break; empty without names. */
+  static String line(String title, Stream<String> groups) {
+    List<String> names = groups.map(ShellWords::quote).toList();
     int shown = Math.min(NAMES_MAX, names.size());
     return names.isEmpty()
         ? ""

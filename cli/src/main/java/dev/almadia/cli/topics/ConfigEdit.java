@@ -84,6 +84,27 @@ final class ConfigEdit {
         .putAllLabels(after.getLabelsMap());
   }
 
+  /** Returns a new topic with a model's settings and labels, and this edit on top. Call it once. */
+  Topic.Builder resolveLike(Admin admin, String name, Topic model) {
+    Map<String, String> inherited = TopicDocument.settingsOf(model);
+    TopicConfig config = TopicConfigs.parse(inherited);
+    Topic.Builder topic =
+        resolve(
+            admin,
+            Topic.newBuilder()
+                .setTopic(name)
+                .setConfig(config)
+                .putAllLabels(TopicDocument.labelsOf(model))
+                .build());
+    for (String key : inherited.keySet()) {
+      if (!reset.contains(key) && keys.add(key)) {
+        TopicConfigs.copy(key, config, topic.getConfigBuilder());
+        claimed.add(key);
+      }
+    }
+    return topic;
+  }
+
   private Topic translate(Admin admin, Topic now) {
     Topic.Builder before = now.toBuilder();
     keys.forEach(key -> TopicConfigs.copy(key, settings.build(), before.getConfigBuilder()));

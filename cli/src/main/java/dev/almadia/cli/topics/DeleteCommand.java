@@ -6,13 +6,18 @@ import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Confirmation;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.text.OffsetCounts;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.Admin;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.v1.DeleteTopicRequest;
+import dev.almadia.v1.Partition;
+import dev.almadia.v1.Topic;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -49,6 +54,9 @@ final class DeleteCommand extends ClientCommand {
       description = "Only check, delete nothing")
   private boolean validateOnly;
 
+  /** The etag of each topic whose deletion the user has confirmed. */
+  private final Map<String, String> confirmed = new HashMap<>();
+
   @Override
   public Integer call() {
     List<String> topics = Stream.concat(Stream.of(first), more.stream()).distinct().toList();
@@ -67,6 +75,10 @@ final class DeleteCommand extends ClientCommand {
                 topic,
                 "valid; nothing was deleted"
                     + FreedSpace.ofDeletion(admin, topic)
+                    + "\nIt has "
+                    + records(admin, topic)
+                    + "."
+                    + AffectedGroups.describe(admin, topic)
                     + AffectedQueues.describe(admin, topic)));
         return ExitCode.OK;
       }
@@ -99,7 +111,11 @@ final class DeleteCommand extends ClientCommand {
 
   private boolean maybeDelete(Admin admin, String topic, boolean onlyChecks) {
     DeleteTopicRequest request =
-        DeleteTopicRequest.newBuilder().setTopic(topic).setValidateOnly(onlyChecks).build();
+        DeleteTopicRequest.newBuilder()
+            .setTopic(topic)
+            .setEtag(confirmed.getOrDefault(topic, ""))
+            .setValidateOnly(onlyChecks)
+            .build();
     return ifExists
         .attempt(
             topic,
@@ -116,17 +132,32 @@ final class DeleteCommand extends ClientCommand {
   }
 
   private void confirm(Admin admin, String topic) {
-    String partitions = Units.count(admin.getTopic(topic).getPartitions(), "partition");
+    Topic found = admin.getTopic(topic);
+    String partitions = Units.count(found.getPartitions(), "partition");
     Confirmation.ask(
         console,
         "This deletes topic '"
             + topic
             + "' with "
             + partitions
-            + " and all records."
+            + " and all records. It has "
+            + records(admin, topic)
+            + "."
+            + AffectedGroups.describe(admin, topic)
             + AffectedQueues.describe(admin, topic),
         topic,
         needsYes(List.of(topic)));
+    confirmed.put(topic, found.getEtag());
+  }
+
+  private static String records(Admin admin, String topic) {
+    List<Partition> partitions = admin.listPartitions(topic);
+    String known =
+        OffsetCounts.records(
+            partitions.stream().mapToLong(p -> p.getHighWatermark() - p.getLogStartOffset()).sum());
+    return partitions.stream().allMatch(p -> p.getLeaderBrokerId() != 0)
+        ? known
+        : known + ", and an unknown number in partitions without a leader";
   }
 
   private static String needsYes(List<String> topics) {

@@ -13,13 +13,14 @@ import dev.almadia.v1.PartitionImpact;
 import dev.almadia.v1.RetentionImpact;
 import dev.almadia.v1.UpdateTopicRequest;
 import dev.almadia.v1.UpdateTopicResponse;
+import java.util.Set;
 
 /** Previews the records that new retention limits would remove. */
-final class RetentionChange {
+public final class RetentionChange {
   private final Console console;
   private final GlobalOptions global;
 
-  RetentionChange(Console console, GlobalOptions global) {
+  public RetentionChange(Console console, GlobalOptions global) {
     this.console = console;
     this.global = global;
   }
@@ -31,13 +32,30 @@ final class RetentionChange {
     console.say(describe(planned.getRetentionImpact()) + "; nothing was changed");
   }
 
-  /** Asks if something would go, on a terminal after it has shown what. */
+  /** Asks if something would go, and asks again if more would go by the time of the answer. */
   void confirm(Admin admin, UpdateTopicRequest request) {
-    String topic = request.getTopic().getTopic();
+    confirm(admin, request, RetentionImpact.getDefaultInstance());
+  }
+
+  /** Asks if more would go than the user has agreed to. */
+  public void confirm(Admin admin, UpdateTopicRequest request, RetentionImpact agreed) {
+    RetentionImpact confirmed = agreed;
     RetentionImpact impact = admin.planTopicUpdate(request).getRetentionImpact();
-    if (impact.getRecords() == 0 && impact.getUnknownPartitionsCount() == 0) {
-      return;
+    while (exceeds(impact, confirmed)) {
+      ask(request.getTopic().getTopic(), impact);
+      confirmed = impact;
+      impact = admin.planTopicUpdate(request).getRetentionImpact();
     }
+  }
+
+  /** A busy topic's plan grows all the time, so without a margin no answer would be the last. */
+  private static boolean exceeds(RetentionImpact impact, RetentionImpact confirmed) {
+    return impact.getRecords() > confirmed.getRecords() + confirmed.getRecords() / 10
+        || !Set.copyOf(confirmed.getUnknownPartitionsList())
+            .containsAll(impact.getUnknownPartitionsList());
+  }
+
+  private void ask(String topic, RetentionImpact impact) {
     if (console.inIsTerminal()) {
       console.err().print(table(impact).render());
     }

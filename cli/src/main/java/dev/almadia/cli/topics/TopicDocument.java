@@ -4,6 +4,7 @@ package dev.almadia.cli.topics;
 import com.google.common.collect.Maps;
 import com.google.gson.JsonObject;
 import dev.almadia.v1.Topic;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -40,10 +41,11 @@ public final class TopicDocument {
     return topic.getReplicationFactor() + (goal == 0 ? "" : " (goal: " + goal + ")");
   }
 
-  private static JsonObject of(Topic topic) {
-    JsonObject config = new JsonObject();
+  /** The settings that a copy of a topic gets. */
+  static Map<String, String> settingsOf(Topic topic) {
+    Map<String, String> config = new LinkedHashMap<>();
     for (String key : TopicConfigs.exported(topic).keySet()) {
-      config.addProperty(key, TopicConfigs.value(topic.getConfig(), key));
+      config.put(key, TopicConfigs.value(topic.getConfig(), key));
     }
     if (topic.getConfig().getRetentionGroup().equals(TopicConfigs.NONE)) {
       // A group of that name can be set only through the API. In a file the word would unset it.
@@ -54,6 +56,17 @@ public final class TopicDocument {
         config.remove(key); // The same holds for a subject of that name.
       }
     }
+    return config;
+  }
+
+  /** The labels that a copy of a topic gets. */
+  static Map<String, String> labelsOf(Topic topic) {
+    return new TreeMap<>(Maps.filterKeys(topic.getLabelsMap(), key -> !key.equals(AWAITS_OFFSETS)));
+  }
+
+  private static JsonObject of(Topic topic) {
+    JsonObject config = new JsonObject();
+    settingsOf(topic).forEach(config::addProperty);
     JsonObject json = new JsonObject();
     json.addProperty(PARTITIONS, topic.getPartitions());
     if (topic.getReplicationGoal() == 0) {
@@ -62,8 +75,7 @@ public final class TopicDocument {
     }
     json.add(CONFIG, config);
     JsonObject labels = new JsonObject();
-    new TreeMap<>(Maps.filterKeys(topic.getLabelsMap(), key -> !key.equals(AWAITS_OFFSETS)))
-        .forEach(labels::addProperty);
+    labelsOf(topic).forEach(labels::addProperty);
     if (!labels.isEmpty()) {
       json.add(LABELS, labels);
     }

@@ -130,6 +130,7 @@ public final class TopicsCommand {
         "  almadia topics create clicks --partitions 12 --config durability=buffered",
         "  almadia topics create logs --config retention.time=2d",
         "  almadia topics create prices --config compaction=on",
+        "  almadia topics create orders-test --like orders",
         "  almadia topics create orders --partitions 6 --validate-only",
         ""
       })
@@ -169,6 +170,13 @@ public final class TopicsCommand {
         description = "Succeed also if the topic exists, and leave it as it is")
     private boolean ifNotExists;
 
+    @Option(
+        names = "--like",
+        paramLabel = "TOPIC",
+        description =
+            "Copy the partition count, replication factor, settings and labels of this topic, but no records; other options override them")
+    private @Nullable String like;
+
     @Spec private CommandSpec spec;
 
     @Option(
@@ -183,6 +191,9 @@ public final class TopicsCommand {
 
     @Override
     public Integer call() throws InterruptedException {
+      if (like != null && source != null) {
+        throw CliException.usage("give either --like or --restore-from");
+      }
       if (history != null) {
         RestoredTopics.checkHistory(history);
         if (source == null) {
@@ -214,15 +225,26 @@ public final class TopicsCommand {
 
     private CreateTopicRequest request(Admin admin, ConfigEdit edit) {
       boolean namesPartitions = spec.commandLine().getParseResult().hasMatchedOption("-p");
-      Topic.Builder wanted =
-          edit.resolve(admin, Topic.newBuilder().setTopic(topic).build())
-              .setPartitions(namesPartitions || source == null ? partitions : 0)
-              .setReplicationFactor(replicationFactor)
-              .putAllLabels(labels);
+      Topic.Builder wanted;
+      if (like == null) {
+        wanted =
+            edit.resolve(admin, Topic.newBuilder().setTopic(topic).build())
+                .setPartitions(namesPartitions || source == null ? partitions : 0)
+                .setReplicationFactor(replicationFactor);
+      } else {
+        Topic model = admin.getTopic(like);
+        // A factor that is still below its goal was nobody's choice.
+        boolean copiesFactor = replicationFactor == 0 && model.getReplicationGoal() == 0;
+        wanted =
+            edit.resolveLike(admin, topic, model)
+                .setPartitions(namesPartitions ? partitions : model.getPartitions())
+                .setReplicationFactor(
+                    copiesFactor ? model.getReplicationFactor() : replicationFactor);
+      }
       return CreateTopicRequest.newBuilder()
-          .setTopic(wanted)
+          .setTopic(wanted.putAllLabels(labels))
           .setSources(
-              namesPartitions
+              namesPartitions || like != null
                   ? edit.sources()
                   : edit.sources().addCluster(TopicDocument.PARTITIONS))
           .setRestoreHistory(history == null ? 0 : history)

@@ -18,6 +18,8 @@ import dev.almadia.v1.Position;
 import dev.almadia.v1.ResolvedOffset;
 import dev.almadia.v1.TrimPartitionRequest;
 import dev.almadia.v1.TrimPartitionResponse;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,21 +34,24 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "trim",
     description = {
-      "Permanently remove the oldest records of a partition, or all records of a"
-          + " partition or topic.",
+      "Permanently remove the oldest records of a partition or topic.",
       "Only whole batches are removed, so a batch with a record to keep stays."
           + " Offsets do not change."
     },
     footer = {
       "  almadia topics trim orders/3 --before-offset 120000 --dry-run",
       "  almadia topics trim orders/3 --before-offset 120000 --yes",
+      "  almadia topics trim orders --before-time @-7d",
       "  almadia topics trim orders --all",
       ""
     })
 final class TrimCommand extends AdminCommand {
+  private static final Position LATEST =
+      Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+
   @Parameters(
       paramLabel = "TOPIC[/PARTITION]",
-      description = "A partition, such as orders/3; with --all also a topic")
+      description = "A partition, such as orders/3; with --all or --before-time also a topic")
   private String target;
 
   @ArgGroup(multiplicity = "1")
@@ -68,13 +73,20 @@ final class TrimCommand extends AdminCommand {
         description = "Remove records below this offset; at most the high watermark")
     private @Nullable Long beforeOffset;
 
+    @Option(
+        names = "--before-time",
+        paramLabel = "TIME",
+        description =
+            "Remove records up to the first whose timestamp is at or after this time: @-7d, @2026-09-01")
+    private @Nullable String beforeTime;
+
     @Option(names = "--all", description = "Remove all current records")
     private boolean all;
   }
 
   @Override
   protected int run(Admin admin) {
-    Map<PartitionName, Long> ends = until.all ? ends(admin) : end(until.beforeOffset);
+    Map<PartitionName, Long> ends = plannedEnds(admin);
     if (dryRun) {
       List<TrimPartitionResponse> planned = trim(admin, ends, true);
       console.say("would remove " + records(planned) + freed(planned) + "; nothing was removed");
@@ -100,26 +112,49 @@ final class TrimCommand extends AdminCommand {
         : "";
   }
 
-  private Map<PartitionName, Long> end(@Nullable Long beforeOffset) {
-    return Map.of(PartitionName.parse(target), beforeOffset == null ? 0 : beforeOffset);
+  private Map<PartitionName, Long> plannedEnds(Admin admin) {
+    if (until.all) {
+      return ends(admin, LATEST);
+    }
+    if (until.beforeTime != null) {
+      return ends(admin, time(until.beforeTime));
+    }
+    return Map.of(PartitionName.parse(target), until.beforeOffset == null ? 0 : until.beforeOffset);
   }
 
-  /** Where the partitions end now; what comes meanwhile is kept. */
-  private Map<PartitionName, Long> ends(Admin admin) {
+  /** Reads a time, and tells the user what it means. */
+  private Position time(String typed) {
+    long timeMs;
+    try {
+      timeMs = Units.moment(typed.replaceFirst("^@", ""), Instant.now()).toEpochMilli();
+    } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
+      throw CliException.usage("--before-time: " + e.getMessage());
+    }
+    if (timeMs < 0) {
+      throw CliException.usage("--before-time is before 1970; give a later time");
+    }
+    console.say(
+        "each partition is kept from its first record at or after "
+            + Instant.ofEpochMilli(timeMs)
+            + "; a record dated more than a day after it was appended counts by its append time");
+    return Position.newBuilder().setTimestampMs(timeMs).build();
+  }
+
+  /** The offsets that a position has now; what comes meanwhile is kept. */
+  private Map<PartitionName, Long> ends(Admin admin, Position position) {
     boolean isPartition = target.contains("/");
     String topic = isPartition ? PartitionName.parse(target).topic() : target;
     List<Integer> partitions =
         isPartition ? List.of(PartitionName.parse(target).partition()) : List.of();
     Map<PartitionName, Long> ends = newMap();
-    Position latest = Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
-    for (ResolvedOffset end : admin.resolveOffsets(topic, partitions, latest)) {
+    for (ResolvedOffset end : admin.resolveOffsets(topic, partitions, position)) {
       PartitionName name = new PartitionName(topic, end.getPartition());
       if (end.hasFailure()) {
         throw new CliException(
             ExitCode.UNAVAILABLE,
             name + ": " + end.getFailure().getMessage() + "; nothing was removed");
       }
-      ends.put(name, end.getOffset());
+      ends.put(name, Math.min(end.getOffset(), end.getHighWatermark()));
     }
     return ends;
   }
@@ -130,11 +165,17 @@ final class TrimCommand extends AdminCommand {
 
   private void confirm(Admin admin, Map<PartitionName, Long> ends) {
     long records = 0;
+    Table plan = table();
     for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {
-      records += admin.trimPartition(request(end, true)).getRemovedRecords();
+      TrimPartitionResponse planned = admin.trimPartition(request(end, true));
+      records += planned.getRemovedRecords();
+      addRow(plan, end.getKey(), planned);
     }
     String what = OffsetCounts.records(records) + " of " + target;
     if (records > 0) {
+      if (console.inIsTerminal()) {
+        console.err().print(plan.render());
+      }
       Confirmation.ask(
           console, "This removes " + what + ".", target, "removing " + what + " needs --yes");
     }
@@ -150,20 +191,28 @@ final class TrimCommand extends AdminCommand {
         .build();
   }
 
+  private static Table table() {
+    return new Table("PARTITION", "LOG START", OffsetCounts.heading("RECORDS"), "SIZE");
+  }
+
+  private static void addRow(Table table, PartitionName name, TrimPartitionResponse trim) {
+    table.row(
+        name,
+        trim.getLogStartOffset(),
+        trim.getRemovedRecords(),
+        Units.bytes(trim.getRemovedBytes()));
+  }
+
   /** Returns what went from each partition, or would. */
   private List<TrimPartitionResponse> trim(
       Admin admin, Map<PartitionName, Long> ends, boolean validateOnly) {
-    Table table = new Table("PARTITION", "LOG START", OffsetCounts.heading("RECORDS"), "SIZE");
+    Table table = table();
     JsonArray tree = new JsonArray();
     List<TrimPartitionResponse> trims = new ArrayList<>();
     for (Map.Entry<PartitionName, Long> end : ends.entrySet()) {
       TrimPartitionResponse trimmed = admin.trimPartition(request(end, validateOnly));
       trims.add(trimmed);
-      table.row(
-          end.getKey(),
-          trimmed.getLogStartOffset(),
-          trimmed.getRemovedRecords(),
-          Units.bytes(trimmed.getRemovedBytes()));
+      addRow(table, end.getKey(), trimmed);
       JsonObject item = new JsonObject();
       item.addProperty("topic", end.getKey().topic());
       item.addProperty("partition", end.getKey().partition());
