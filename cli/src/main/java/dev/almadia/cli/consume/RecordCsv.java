@@ -35,7 +35,7 @@ final class RecordCsv implements RecordOutput.Form {
   private static final Pattern NEEDS_APOSTROPHE =
       Pattern.compile(
           "[=+@＝＋－＠.'\\p{Z}\\p{C}\\p{Nd}\\p{Sc}-]|(?:true|false)\\z"
-              + "|(?=.{0,40}\\z)(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec).*\\d",
+              + "|(?=.{0,40}\\z)(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec).*\\p{Nd}",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
   private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\n]]");

@@ -57,6 +57,13 @@ class SeveralTopicsTest {
   }
 
   @Test
+  void thePartitionsThatAreFollowedAreBounded() {
+    cli.run("topics create wide --partitions 256").succeeds();
+    cli.run("consume eu.orders wide -O start -n 1").refuses(ExitCode.USAGE, "257 partitions");
+    assertThat(consume("wide eu.orders --until-end")).hasSize(2);
+  }
+
+  @Test
   void aMissingTopicFailsTheReadBeforeItsFirstRecord() {
     Cli.Run run = cli.run("consume eu.orders missing --until-end");
     run.refuses(ExitCode.NOT_FOUND, "missing");
