@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
-const { base64, call, createTopic, getTopic, produce } = require('./broker');
+const { base64, call, createTopic, getTopic, produce, shell } = require('./broker');
 
 /** @typedef {import('./user').Step} Step */
 
@@ -66,13 +66,58 @@ async function showsAndExportsChosenColumns(user) {
   await user.sees('1 value that is not JSON', user.dialog);
   await user.inspect('export');
   const [head, line] = (await downloaded(user, 'Download 1 record')).text.split('\r\n');
-  assert.equal(head, `\ufeff"partition","offset","appended","timestamp","key","data.id","data.name","'@note","value","headers"`);
-  assert.ok(line.endsWith(`"1970-01-02T00:00:00.000Z","'-k","'9007199254740993","Müller","'=1+1","${EVENT.replaceAll('"', '""')}",`), line);
+  assert.equal(head, `\ufefftopic,partition,partitions,offset,appended,timestamp,key,"data.id","data.name","'@note",value,headers`);
+  assert.ok(line.endsWith(`,1970-01-02T00:00:00.000Z,"'-k","'9007199254740993","Müller","'=1+1","${EVENT.replaceAll('"', '""')}",`), line);
   await user.click('JSON lines');
   const { text } = await downloaded(user, 'Download 1 record');
   assert.equal(JSON.parse(text).key, '-k');
-  assert.ok(text.includes(EVENT), text);
+  assert.equal(JSON.parse(text).value, EVENT);
   await user.dismiss();
+}
+
+/** @type {Step} */
+async function exportsRecordsExactly(user) {
+  await createTopic('exact');
+  const value = '{ "note": "1.10",\n "price": 4.10 }';
+  const headers = [
+    { key: 'a', value: base64('b;=c') },
+    { key: 'none', valueIsNull: true },
+  ];
+  await produce('exact', [{ key: base64('4.10'), value: base64(value), headers, recordId: base64('id-1') }, { key: '' }]);
+  await user.open('topics/exact?columns=note,price');
+  await user.sees('4.10', user.records);
+  await user.click('Export');
+  const [, first, second] = (await downloaded(user, 'Download 2 records')).text.split('\r\n');
+  assert.match(first, /^"exact",0,1,0,[\dT:.-]+Z,[\dT:.-]+Z,"'4.10","'1.10",4.10,"\{ /);
+  assert.ok(first.endsWith(String.raw`"[{""key"":""a"",""value"":""b\u003b=c""},{""key"":""none"",""value"":null}]"`), first);
+  assert.ok(second.endsWith(`Z,"'",,,,`), second);
+  await user.click('JSON lines');
+  const { text } = await downloaded(user, 'Download 2 records');
+  const [full, empty] = text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  assert.deepEqual([full.topic, full.partitions, full.key, full.value, full.recordId], ['exact', 1, '4.10', value, 'id-1']);
+  assert.deepEqual([empty.key, empty.value, empty.timestamp], ['', null, empty.appended]);
+  await user.dismiss();
+}
+
+/** @type {Step} */
+async function exportsDecodedRecordsAsTheCommandDoes(user) {
+  await user.open('topics/bills');
+  await user.records.first().waitFor();
+  await user.click('Export');
+  await user.click('JSON lines');
+  const { appended, partitions, value, ...exported } = JSON.parse((await downloaded(user, 'Download 1 record')).text);
+  await user.dismiss();
+  await user.click('Produce');
+  const [server] = /--server \S+/.exec(await user.plan({}, 'The value is encoded')) ?? [];
+  await user.dismiss();
+  const consumed = JSON.parse((await shell(`almadia consume bills --offset start --until-end --decode -o jsonl ${server}`)).stdout);
+  consumed.timestamp = new Date(consumed.timestamp).toJSON();
+  // Only the console asks for Protobuf's default values.
+  assert.deepEqual({ ...exported, partitions, value: value.lines }, { ...consumed, value: consumed.value.lines });
+  assert.ok(appended && exported.storedKey && exported.schemaId);
 }
 
 /** @type {Step} */
@@ -174,8 +219,10 @@ module.exports = [
   showsAndExportsChosenColumns,
   givesAnOpenRecordTheWholeHeight,
   exportsMoreThanTheListHoldsOrSaysWhatIsMissing,
+  exportsRecordsExactly,
   createsACompactedTopicThatKeepsItsKeys,
   producesSamplesAndFindsDefaultsAndEncodedKeys,
+  exportsDecodedRecordsAsTheCommandDoes,
   offersSamplesThatTheirSchemasAccept,
   findsTheNewestRecordsBehindAGap,
 ];

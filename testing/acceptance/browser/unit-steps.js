@@ -2,6 +2,8 @@
 // Unit tests of the console's pure modules. They run in the page, because the modules need a browser's library.
 
 const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const path = require('node:path');
 const { base64 } = require('./broker');
 
 /** @typedef {import('./user').Step} Step */
@@ -135,15 +137,28 @@ const columnsKeepTheTextOfTheirFields = (user) =>
   ]);
 
 /** @type {Step} */
-const csvCellsStayText = (user) =>
-  check(user, 'export-file.js', 'unit.csvCell', [
-    ...['=1+1', '+1', '-1+1', '@A1', '\tx', ' =1', '＝1', '007', '12e3', '9007199254740993'].map((text) => [text, `"'${text}"`]),
-    ...['1234567890.123456789', '1.5e3', '01.5', '1,000', '12:30'].map((text) => [text, `"'${text}"`]),
-    ['-1.5', '-1.5'],
-    ['a;=1+1; @b;"+1;-1+1;', `"a;'=1+1;' @b;'""+1;'-1+1;"`],
-    ['a\r\n=1+1', `"a\r\n'=1+1"`],
-    ['a; b=1;-2;\n  -1,\n  "@c"', '"a; b=1;-2;\n  -1,\n  ""@c"""'],
-    ['a,"b"\nü', '"a,""b""\nü"'],
+function keysAndValuesHaveTheCellsOfTheCommand(user) {
+  /** @type {{text?: string | null, base64?: string, cell: string}[]} */
+  const cases = JSON.parse(fs.readFileSync(path.join(__dirname, 'csv-cells.json'), 'utf8'));
+  return check(
+    user,
+    'csv-cells.js',
+    '(bytes) => unit.bytesCell(bytes ?? undefined)',
+    cases.map((each) => [typeof each.text === 'string' ? base64(each.text) : (each.base64 ?? null), each.cell]),
+  );
+}
+
+/** @type {Step} */
+const aChosenColumnKeepsItsType = (user) =>
+  check(user, 'csv-cells.js', 'unit.columnCell', [
+    ...['-1.5', '1.10', '123456789012345'].map((json) => [[json], json]),
+    ...['1.10', '100.00', '2026-01-05', '=1+1', ''].map((text) => [[JSON.stringify(text)], `"'${text}"`]),
+    ...['9007199254740993', '1234567890.123456789', '1.5e3', 'true'].map((json) => [[json], `"'${json}"`]),
+    [[], ''],
+    [['1', '2'], `"'1, 2"`],
+    [[JSON.stringify('a;=1+1; @b;"+1;-1+1;')], `"a;'=1+1;' @b;'""+1;'-1+1;"`],
+    [[JSON.stringify('a\r\n=1+1')], `"a\r\n'=1+1"`],
+    [[JSON.stringify('a; b=1;-2;\n  -1,\n  "@c"')], '"a; b=1;-2;\n  -1,\n  ""@c"""'],
   ]);
 
 module.exports = [
@@ -152,5 +167,6 @@ module.exports = [
   valuesThatCannotBeComparedAreCounted,
   searchSeesThroughEscapes,
   columnsKeepTheTextOfTheirFields,
-  csvCellsStayText,
+  keysAndValuesHaveTheCellsOfTheCommand,
+  aChosenColumnKeepsItsType,
 ];

@@ -53,8 +53,11 @@ interface FieldPath {
 /** A record that has passed the filters, with its key and value decoded. */
 interface Match extends Pick<Row, 'partition' | 'offset' | 'timeMs' | 'size' | 'error'> {
   record: Api.Record;
-  /** Its Protobuf messages. */
-  names?: { keyMessageName?: string; messageName?: string };
+  /** The record before decoding. The default is `record`. */
+  stored?: Api.Record;
+  /** What its schemas made of it. */
+  bySchema?: Api.DecodedRecord;
+  transactionId?: string;
 }
 
 interface Row {
@@ -152,6 +155,10 @@ interface Plan {
   effect: string;
   detail?: Child;
   command?: string;
+  /** The amount of each thing that it removes or relies on. The dialog asks again if one is new or larger when the plan is confirmed. */
+  stakes?: Record<string, number>;
+  /** These values make the order dangerous. */
+  dangerous?: boolean;
   /** Returns the message of success. Absent if there is nothing to do. */
   run?(goTo: GoTo): Promise<Child>;
 }

@@ -75,14 +75,15 @@ export function hexDump(bytes, from, to) {
 }
 
 /**
- * A member of a record's JSON line. Bytes that are not text go by a name such as valueBase64.
+ * A member of a record's JSON line. Bytes that are not UTF-8 go by a name such as valueBase64.
  * @param {string} name
  * @param {string | undefined} base64
  */
 export function jsonField(name, base64) {
-  const text = base64 === undefined ? null : readableText(fromBase64(base64));
+  const text = base64 === undefined ? null : strictText(fromBase64(base64));
   return text === undefined ? { [`${name}Base64`]: base64 } : { [name]: text };
 }
 
 /** @param {Api.Header[]} headers */
-export const jsonHeaders = (headers) => headers.map(({ key = '', value = '' }) => ({ key, ...jsonField('value', value) }));
+export const jsonHeaders = (headers) =>
+  headers.map(({ key = '', value, valueIsNull }) => ({ key, ...jsonField('value', value || (valueIsNull ? undefined : '')) }));

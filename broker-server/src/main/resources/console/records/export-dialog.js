@@ -12,9 +12,9 @@ import { ExportFile } from './export-file.js';
 import { RecordReader } from './reader.js';
 import { readingProgress, useReading } from './reading-state.js';
 
-/** @param {{selection: RecordSelection, format: string}} props */
-function Export({ selection, format }) {
-  const [file] = useState(() => new ExportFile(format, selection.columns));
+/** @param {{selection: RecordSelection, topic: Api.Topic, format: string}} props */
+function Export({ selection, topic, format }) {
+  const [file] = useState(() => new ExportFile(format, selection.columns, topic));
   const [reader] = useState(() => new RecordReader({ ...selection, start: selection.start ?? { earliest: {} } }, file));
   useReading(reader);
   const { state, matched, omissions, error } = reader;
@@ -35,12 +35,12 @@ function Export({ selection, format }) {
   ];
 }
 
-/** @param {{selection: RecordSelection}} props */
-export function ExportDialog({ selection }) {
+/** @param {{selection: RecordSelection, topic: Api.Topic}} props */
+export function ExportDialog({ selection, topic }) {
   const [format, setFormat] = useState('csv');
   return stack(
     p(`The export reads from ${selection.start ? 'the chosen start' : 'the beginning'} to the current end, with the filters of the list.`),
     segmented('Format', { csv: 'CSV', jsonl: 'JSON lines' }, format, setFormat),
-    h(Export, { key: format, selection, format }),
+    h(Export, { key: format, selection, topic, format }),
   );
 }

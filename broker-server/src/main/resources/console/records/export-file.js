@@ -1,73 +1,71 @@
 // SPDX-License-Identifier: Apache-2.0
-// Matches as the lines of a file: CSV for spreadsheets, and JSON lines for programs.
+// Matches as the lines of a file: CSV for spreadsheets, and JSON lines for programs. Both are the formats of `almadia consume`.
 
-import { fromBase64, jsonField, jsonHeaders, readableText } from '../lib/bytes.js';
-import { compactJson, isJson } from '../lib/json.js';
-import { columnTexts } from './fields.js';
+import { jsonField, jsonHeaders } from '../lib/bytes.js';
+import { bytesCell, columnCell, headersCell, textCell } from './csv-cells.js';
+import { columnValues } from './fields.js';
 
 /** The browser holds the whole file. */
 const FILE_CHARS_MAX = 100_000_000;
-/** Spreadsheets keep 15 digits. */
-const SAFE_NUMBER = /^-?(?!(\.?\d){16})(0|[1-9]\d*)(\.\d+)?$/;
-const FORMULA = /^[\t\r\n]|^[\s\p{C}]*[=+@＝＋－＠-]/u;
-/** A spreadsheet that splits at semicolons ignores our quotes, so a cell begins after each semicolon and line break. */
-const BEFORE_INNER_FORMULA = /[;\r\n](?! *-\d[\d.,]*[;\r\n])(?="*(?:(?![\r\n])[\s\p{C}])*[=+@＝＋－＠-])/gu;
-/** Such as 007, 12e3, 1-2, 12:30, a long decimal or a 64-bit id. */
-const WOULD_BE_CONVERTED = /^\s*(?=\.?\d)[\d,:]*(\.[\d,]*)?((e[+-]?|[/-])\d+|%)?\s*$/i;
+
+/** @param {number | string} ms */
+const isoTime = (ms) => new Date(Number(ms)).toJSON() ?? String(ms);
+
+/** @param {Match} match */
+const timesOf = ({ timeMs, record }) => ({ appended: isoTime(timeMs), timestamp: isoTime(record.timestampMs ?? timeMs) });
 
 /**
- * An apostrophe keeps a spreadsheet from running or converting the text.
- * @param {string} text
+ * The members of an object, without its braces.
+ * @param {object} object
  */
-export function csvCell(text = '') {
-  if (text === '' || SAFE_NUMBER.test(text)) return text;
-  const escaped = text.replace(BEFORE_INNER_FORMULA, (separator) => `${separator}'`).replaceAll('"', '""');
-  return `"${FORMULA.test(text) || WOULD_BE_CONVERTED.test(text) ? "'" : ''}${escaped}"`;
-}
-
-/** @param {(string | undefined)[]} cells */
-const csvLine = (cells) => `${cells.map((cell) => csvCell(cell)).join()}\r\n`;
-
-const cellText = (base64 = '') => readableText(fromBase64(base64)) ?? `base64:${base64}`;
-
-/** @param {number | string | undefined} ms */
-const isoTime = (ms) => (ms ? (new Date(Number(ms)).toJSON() ?? String(ms)) : undefined);
+const members = (object) => JSON.stringify(object).slice(1, -1);
 
 /**
- * An object or array is copied as text, so that its numbers stay exact.
- * @param {Part} name
- * @param {string | undefined} base64
+ * A key or value as `almadia consume --decode` writes it. Decoded JSON is copied as text, so that its numbers stay exact.
+ * @param {Part} part
+ * @param {string | undefined} base64 the stored bytes
+ * @param {Api.DecodedData | undefined} data
  */
-function jsonMember(name, base64) {
-  const field = jsonField(name, base64);
-  const text = field[name] ?? '';
-  return /^\s*[{[]/.test(text) && isJson(text) ? `"${name}":${compactJson(text)}` : JSON.stringify(field).slice(1, -1);
+function partMembers(part, base64, data) {
+  if (!data || base64 === undefined) return [members(jsonField(part, base64))];
+  const { json, schemaId, messageName } = data;
+  const origin =
+    part === 'key' ? { keySchemaId: schemaId, keyMessageName: messageName, storedKey: json && base64 } : { schemaId, messageName };
+  // In JSON, a line break can only stand between tokens.
+  return [json ? `"${part}":${json.replace(/[\r\n]/g, ' ')}` : members({ [`${part}Base64`]: base64 }), members(origin)];
 }
 
-/** @type {Record<string, {head: (columns: FieldPath[]) => string, line: (match: Match, columns: FieldPath[]) => string}>} */
+/** @type {Record<string, {head: (columns: FieldPath[]) => string, line: (match: Match, columns: FieldPath[], topic: Api.Topic) => string}>} */
 const FORMATS = {
   csv: {
     // Excel reads UTF-8 only after a byte order mark.
     head: (columns) =>
-      `\ufeff${csvLine(['partition', 'offset', 'appended', 'timestamp', 'key', ...columns.map(({ title }) => title), 'value', 'headers'])}`,
-    line: ({ partition, offset, timeMs, record: { timestampMs, key, value, headers } }, columns) =>
-      csvLine([
-        String(partition),
-        String(offset),
-        isoTime(timeMs),
-        isoTime(timestampMs),
-        cellText(key),
-        ...columnTexts(value, columns),
-        cellText(value),
-        headers && JSON.stringify(jsonHeaders(headers)),
-      ]),
+      `\ufefftopic,partition,partitions,offset,appended,timestamp,key,${columns.map(({ title }) => `${textCell(title)},`).join('')}value,headers\r\n`,
+    line(match, columns, { topic, partitions }) {
+      const { key, value, headers } = match.record;
+      const { appended, timestamp } = timesOf(match);
+      const place = [textCell(topic), match.partition, partitions, match.offset, appended, timestamp];
+      const chosen = columnValues(value, columns).map(columnCell);
+      return `${[...place, bytesCell(key), ...chosen, bytesCell(value), headersCell(headers)].join()}\r\n`;
+    },
   },
   jsonl: {
     head: () => '',
-    line({ partition, offset, timeMs, error, names, record: { timestampMs, key, value, headers } }) {
-      const times = { appended: isoTime(timeMs), timestamp: isoTime(timestampMs) };
-      const facts = JSON.stringify({ partition, offset, ...times, ...names, headers: headers && jsonHeaders(headers), decodeError: error });
-      return `${facts.slice(0, -1)},${jsonMember('key', key)},${jsonMember('value', value)}}\n`;
+    line(match, _, { topic, partitions }) {
+      const { partition, offset, transactionId, bySchema: { key, value } = {}, record, stored = record } = match;
+      const errors = [key?.error && `key: ${key.error}`, value?.error].filter(Boolean);
+      const all = [
+        members({ topic, partition, partitions, offset, ...timesOf(match) }),
+        ...partMembers('key', stored.key, key),
+        ...partMembers('value', stored.value, value),
+        members({
+          ...(stored.recordId && jsonField('recordId', stored.recordId)),
+          transactionId,
+          headers: stored.headers && jsonHeaders(stored.headers),
+          decodeError: errors.join('; ') || undefined,
+        }),
+      ];
+      return `{${all.filter(Boolean).join()}}\n`;
     },
   },
 };
@@ -76,14 +74,17 @@ export class ExportFile {
   #chars = 0;
   #format;
   #columns;
+  #topic;
 
   /**
    * @param {string} format csv or jsonl
    * @param {FieldPath[]} columns
+   * @param {Api.Topic} topic
    */
-  constructor(format, columns) {
+  constructor(format, columns, topic = {}) {
     this.#format = FORMATS[format];
     this.#columns = columns;
+    this.#topic = topic;
     this.lines = [this.#format.head(columns)];
   }
 
@@ -93,7 +94,7 @@ export class ExportFile {
 
   /** @param {Match} match */
   add(match) {
-    const line = this.#format.line(match, this.#columns);
+    const line = this.#format.line(match, this.#columns, this.#topic);
     this.#chars += line.length;
     this.lines.push(line);
   }

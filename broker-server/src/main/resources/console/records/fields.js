@@ -82,14 +82,23 @@ export function valuesAt(json, names, depth = 0) {
 }
 
 /**
- * The text of each column; undefined where the value lacks the field.
+ * The values of each column, as JSON text.
  * @param {string | undefined} base64
  * @param {FieldPath[]} columns
  */
-export function columnTexts(base64, columns) {
+export function columnValues(base64, columns) {
   const json = columns.length > 0 && jsonIn(base64);
-  return columns.map(({ names }) => {
-    const values = json ? valuesAt(json, names).map(compactJson) : [];
-    return values.length > 0 ? values.map(unquoted).join(', ') : undefined;
-  });
+  return columns.map(({ names }) => (json ? valuesAt(json, names).map(compactJson) : []));
 }
+
+/**
+ * Undefined if the value lacks the field.
+ * @param {string[]} values of one column
+ */
+export const columnText = (values) => (values.length > 0 ? values.map(unquoted).join(', ') : undefined);
+
+/**
+ * @param {string | undefined} base64
+ * @param {FieldPath[]} columns
+ */
+export const columnTexts = (base64, columns) => columnValues(base64, columns).map(columnText);

@@ -278,7 +278,7 @@ export class RecordReader {
         if (error) this.undecoded++;
         if (!isMatch) continue;
         const match = { partition, offset, timeMs: num(batch.appendTimeMs), record, size: base64Size(stored.value), error };
-        if (this.#sink) this.#sink.add({ ...match, names: { keyMessageName: key?.messageName, messageName: value?.messageName } });
+        if (this.#sink) this.#sink.add({ ...match, stored, bySchema: { key, value }, transactionId: batch.transactionId });
         else this.#pending.push(rowOf(match, columns));
         this.matched++;
       }

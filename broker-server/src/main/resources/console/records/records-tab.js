@@ -192,7 +192,7 @@ function openExport(topic) {
   applyDrafts();
   const selection = selectionInAddress(topic);
   // The screen shows the error of a malformed filter.
-  if (!(selection instanceof Error)) openDialog(`Export from ${topic.topic}`, h(ExportDialog, { selection }));
+  if (!(selection instanceof Error)) openDialog(`Export from ${topic.topic}`, h(ExportDialog, { selection, topic }));
 }
 
 /** @param {{topic: Api.Topic, selection: RecordSelection}} props */
