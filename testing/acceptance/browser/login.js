@@ -201,6 +201,27 @@ async function anAdministratorManagesKeysAndRoles(user) {
   assert.equal(await write(), 401);
 }
 
+/** @type {Step} */
+async function plansNameUnknownNamesAndInheritedRoles(user) {
+  await startAt(user, 'access');
+  await user.click('Grant role');
+  await user.fill({ Principal: 'reader', Role: 'reader', Topics: 'salaries' }, user.dialog);
+  await user.sees('Write key:reader for the key');
+  assert.ok(await user.dialog.getByRole('button', { name: 'Grant' }).isDisabled());
+  await user.plan({ Principal: 'key:ann', Topics: 'salarys, billing.*' }, 'There is no topic salarys');
+  await user.order({}, 'There is no API key ann');
+  await user.click('Create key');
+  await user.plan({ Name: 'ann' }, 'The new key has these roles at once');
+  await user.sees('salarys', user.dialog);
+  await user.dismiss();
+}
+
+/** @type {Step} */
+async function advisesAClusterWideRoleWithoutPatterns(user) {
+  await logIn(user, settings.tokens.reader, 'access');
+  await user.sees(/^almadia access grant key:reader admin( --(server|certs) \S+)*$/);
+}
+
 async function run() {
   // The browser does not know the scenario's CA.
   const options = { ignoreHTTPSErrors: true };
@@ -211,6 +232,7 @@ async function run() {
       aWriterProducesButDoesNotRead,
       aWriterRegistersOnlyInItsSubjects,
       aReaderSeesOnlyItsTopicsAndLogsOut,
+      advisesAClusterWideRoleWithoutPatterns,
       aQueueSaysWhichRightIsMissing,
       theCookieServesOnlyTheConsole,
       aDeclinedOrForgedIssuerLoginFails,
@@ -219,10 +241,14 @@ async function run() {
     settings.url,
     options,
   );
-  await runSteps([aCertificateLogsInAndOutlastsADeletedKey, anAdministratorManagesKeysAndRoles], settings.url, {
-    ...options,
-    clientCertificates: [{ origin: settings.url, certPath: `${admin}.crt`, keyPath: `${admin}.key` }],
-  });
+  await runSteps(
+    [aCertificateLogsInAndOutlastsADeletedKey, anAdministratorManagesKeysAndRoles, plansNameUnknownNamesAndInheritedRoles],
+    settings.url,
+    {
+      ...options,
+      clientCertificates: [{ origin: settings.url, certPath: `${admin}.crt`, keyPath: `${admin}.key` }],
+    },
+  );
 }
 
 run();

@@ -21,6 +21,8 @@ async function createsAndFillsATopic(user) {
   await shell(`python3 -c '${await user.page.locator('.command code').innerText()}'`);
   await user.sees('hello', user.records);
   await user.click('Produce');
+  await user.fill({ Headers: 'lang = es' }, user.dialog);
+  await user.sees('Write the header as lang=es');
   await user.plan({ 'Value format': 'Base64', Value: '/wA=', Headers: 'a=b', Partition: '0' }, '2 B to payments/0');
   await user.inspect('produce');
   await user.confirm();
@@ -58,7 +60,8 @@ async function changesSettings(user) {
   // The command makes the change first, so the plan in the dialog is out of date.
   await shell(await user.plan({ Labels: "team=Ann's $hop" }, 'Sets 1 label'));
   await user.click('Apply');
-  await user.sees('ETAG_MISMATCH');
+  await user.sees('the plan has changed');
+  await user.sees('Nothing changes yet');
   await user.dismiss();
   await user.sees("team=Ann's $hop");
   await user.inspect('topic-settings');
@@ -228,6 +231,9 @@ async function cancelsABlockedOperation(user) {
   tellDemo('kill 3');
   await user.open('topics/lonely/partitions');
   await user.sees(/^no leader$/);
+  await user.open('brokers');
+  await user.sees('unreachable', user.row('Broker 3'));
+  assert.equal(await user.row('Broker 3').locator('td.number').first().innerText(), '–');
   for (const undo of ['Cancel operation', 'Recommission']) {
     await user.open('brokers/3');
     await user.click('Decommission');

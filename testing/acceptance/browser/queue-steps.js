@@ -52,6 +52,8 @@ async function redrivesInAQueue(user) {
   await user.plan({ Offsets: '7' }, '1 record of jobs/0');
   await user.click('Redrive', user.dialog);
   await user.sees('Not in the topic: 7.');
+  await user.plan({ Offsets: '7,8' }, '2 records of jobs/0');
+  assert.equal(await user.dialog.getByText('Not in the topic').count(), 0);
   await user.dismiss();
   await user.click('Dead letters');
   await user.click('0@0', user.row('poison'));

@@ -10,6 +10,7 @@ const acorn = require('../../../tools/js/node_modules/acorn');
 const { base64, call, getTopic, produce, settings, TOP, tellDemo, until } = require('./broker');
 const jobSteps = require('./job-steps');
 const orderSteps = require('./order-steps');
+const planSteps = require('./plan-steps');
 const queueSteps = require('./queue-steps');
 const recordSteps = require('./record-steps');
 const schemaSteps = require('./schema-steps');
@@ -180,6 +181,7 @@ proxy.listen(0, '127.0.0.1', async () => {
     offersNoChangesIfReadOnly,
     ...queueSteps,
     ...jobSteps,
+    ...planSteps,
     ...orderSteps,
     ...schemaSteps.main,
     ...unitSteps,

@@ -63,8 +63,10 @@ export function resetOffsets(group, topics) {
       // With an id, a second attempt after a lost response does not shift twice.
       const requestId = crypto.getRandomValues(new Uint32Array(4)).join('-');
       const replayed = upToRecords(sumOf(changes, (change) => change.replayedRecords));
+      const skipped = sumOf(changes, (change) => change.skippedRecords);
       return {
-        effect: `The group reads ${replayed} again and skips ${upToRecords(sumOf(changes, (change) => change.skippedRecords))}.`,
+        effect: `The group reads ${replayed} again and skips ${upToRecords(skipped)}.`,
+        stakes: { records: skipped },
         detail: changeTable(changes),
         command: almadiaLine('groups seek', [group, ...request.topics], { ...options, partition: request.partitions.join() }),
         run: () => call('GroupService/ResetOffsets', { ...request, requestId }).then(() => `Reset the offsets of ${group}.`),

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dialog of every change. It shows the plan and the equal command first, and sends only the request that it has planned.
+// Before it sends, it makes the plan again, and asks again if more is at stake now.
 
 import { ApiError, asError, delay } from '../lib/api.js';
 import { button, div, form, h3, p } from '../lib/dom.js';
@@ -19,6 +20,9 @@ import { h } from '../vendor/preact.js';
 const PLAN_DELAY_MS = 150;
 const PREPARE_TIMEOUT_MS = 10_000;
 const PLAN_ROWS_MAX = 8;
+/** On a busy topic each plan removes more than the last. So a repeated question announces and allows this much growth. */
+const REPEATED_GROWTH_MAX = 2;
+const PLAN_CHANGED = 'Nothing was done, because the plan has changed. Read it again before you confirm.';
 
 /**
  * @param {string} text
@@ -91,6 +95,31 @@ function PreparedForm({ order }) {
   );
 }
 
+/**
+ * Whether the confirmation of one plan also holds for a later one.
+ * @param {Plan} confirmed
+ * @param {Plan} fresh
+ * @param {number} growthMax
+ */
+const covers = (confirmed, fresh, growthMax) =>
+  fresh.run && Object.entries(fresh.stakes ?? {}).every(([name, amount]) => amount <= growthMax * (confirmed.stakes?.[name] ?? 0));
+
+/** @param {Plan} plan */
+const changedNotice = ({ run, stakes }) =>
+  notice(
+    'warn',
+    PLAN_CHANGED,
+    run && Boolean(stakes?.records) && ' Records that arrive meanwhile count too. You are asked again if the number more than doubles.',
+  );
+
+/**
+ * The second half of a double click would confirm a changed plan unread.
+ * @param {MouseEvent} event
+ */
+function ignoreSecondClick(event) {
+  if (event.detail > 1) event.preventDefault();
+}
+
 /** @param {{order: Order}} props */
 function OrderForm({ order }) {
   const { fields = [], confirmation = '' } = order;
@@ -98,7 +127,8 @@ function OrderForm({ order }) {
     Object.fromEntries(fields.map((field) => [field.name, field.initial ?? field.choices?.[0]?.[0] ?? ''])),
   );
   const [typed, setTyped] = useState('');
-  const [attempt, setAttempt] = useState(/** @type {{running?: boolean, error?: Error}} */ ({}));
+  const [attempt, setAttempt] = useState(/** @type {{running?: boolean, failure?: Child}} */ ({}));
+  const [revised, setRevised] = useState(/** @type {{values: Values, plan: Plan} | undefined} */ (undefined));
   const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
   useLayoutEffect(() => focusFirstField(ref.current), []);
   const shown = fields.filter((field) => field.when?.(values) ?? true);
@@ -111,12 +141,52 @@ function OrderForm({ order }) {
     [values],
     0,
   );
-  const run = !attempt.running && !planned.error && typed === confirmation && planned.data?.run;
+  const revisedPlan = revised?.values === values ? revised.plan : undefined;
+  const plan = revisedPlan ?? planned.data;
+  const run = !attempt.running && !planned.error && typed === confirmation && plan?.run;
+  const isDangerous = order.dangerous || plan?.dangerous;
+
+  /** @param {Child} failure */
+  function fail(failure) {
+    if (ref.current) setAttempt({ failure });
+    else openDialog(order.title, stack(failure));
+  }
+
+  /**
+   * Makes the plan again. Shows the new one unless the confirmed one covers it.
+   * @param {Plan} confirmed
+   */
+  async function stillHolds(confirmed) {
+    try {
+      const fresh = await order.plan(values);
+      if (covers(confirmed, fresh, revisedPlan ? REPEATED_GROWTH_MAX : 1)) return true;
+      setRevised({ values, plan: fresh });
+      fail(changedNotice(fresh));
+    } catch (thrown) {
+      fail(errorNotice(asError(thrown)));
+    }
+    return false;
+  }
+
+  /** @param {KeyboardEvent} event */
+  function onKeyDown(event) {
+    const isInField = event.target instanceof HTMLInputElement || event.target instanceof HTMLSelectElement;
+    if (event.key === 'Enter' && isInField && isDangerous && !confirmation) event.preventDefault();
+  }
+
+  /**
+   * @param {string} name
+   * @param {string} value
+   */
+  function change(name, value) {
+    setValues((last) => ({ ...last, [name]: value }));
+    setAttempt(({ running }) => ({ running }));
+  }
 
   /** @param {Event} event */
   async function onSubmit(event) {
     event.preventDefault();
-    if (!run) return;
+    if (!run || !plan) return;
     setAttempt({ running: true });
     const dialog = ref.current?.closest('dialog');
     /** @type {GoTo} */
@@ -124,17 +194,18 @@ function OrderForm({ order }) {
       if (dialog?.open) location.hash = hrefOf(segments);
     };
     try {
-      showToast(await run(goTo));
-      dialog?.close();
+      if (await stillHolds(plan)) {
+        showToast(await run(goTo));
+        dialog?.close();
+      }
     } catch (thrown) {
-      if (ref.current) setAttempt({ error: asError(thrown) });
-      else openDialog(order.title, stack(failureNotice(asError(thrown))));
+      fail(failureNotice(asError(thrown)));
     }
     refreshAll();
   }
 
   return form(
-    { class: 'stack', ref, onSubmit },
+    { class: 'stack', ref, onSubmit, onKeyDown },
     shown.length > 0 &&
       div(
         { class: 'fields' },
@@ -143,18 +214,21 @@ function OrderForm({ order }) {
             key: field.name,
             field,
             value: values[field.name],
-            onChange: (value) => setValues((last) => ({ ...last, [field.name]: value })),
+            onChange: (value) => change(field.name, value),
           }),
         ),
       ),
-    planView(planned, missing),
+    planView({ ...planned, data: plan }, missing),
     confirmation &&
       h(FormField, { field: { name: 'confirmation', label: `Type ${confirmation} to confirm` }, value: typed, onChange: setTyped }),
-    attempt.error && failureNotice(attempt.error),
+    attempt.failure,
     div(
       { class: 'row end' },
       actionButton('Cancel', closeDialogs),
-      button({ class: order.dangerous ? 'danger' : 'primary', disabled: !run }, attempt.running ? 'Working…' : order.verb),
+      button(
+        { class: isDangerous ? 'danger' : 'primary', disabled: !run, onClick: ignoreSecondClick },
+        attempt.running ? 'Working…' : order.verb,
+      ),
     ),
   );
 }

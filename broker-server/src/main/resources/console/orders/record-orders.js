@@ -76,6 +76,16 @@ function encodeValue(text, format) {
 }
 
 /**
+ * A space beside the sign would become part of the header, which no filter could then find.
+ * @param {[string, string]} pair
+ */
+function headerOf([key, text]) {
+  if (key !== key.trim() || /^\s/.test(text))
+    throw new Error(`Write the header as ${key.trim()}=${text.trimStart()}, without spaces around its name.`);
+  return { key, value: toBase64(text) };
+}
+
+/**
  * The fields that choose the schema of a key or value.
  * @param {Api.Topic} topic
  * @param {Part} part
@@ -129,7 +139,7 @@ function encodeLine({ topic = '', partition }, values) {
 async function planRecord({ topic, config, partitions = 1 }, values, suggested = {}) {
   const partition = values.partition ? parseWhole(values.partition) : undefined;
   if (num(partition) < 0 || num(partition) >= partitions) throw new Error(`${topic} has the partitions 0 to ${partitions - 1}.`);
-  const headers = parsePairs(values.headers).map(([key, text]) => ({ key, value: toBase64(text) }));
+  const headers = parsePairs(values.headers).map(headerOf);
   const record = { key: toBase64(values.key) || undefined, value: encodeValue(values.value, values.valueFormat), headers };
   const isEncoded = values.valueFormat === 'json';
   if (isEncoded && !values.value) {

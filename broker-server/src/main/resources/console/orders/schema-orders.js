@@ -71,6 +71,7 @@ async function planRegistration(request) {
   return {
     effect: `Adds version ${version} to ${name}.`,
     detail: findings('warn', warnings),
+    stakes: { [`version ${version}`]: 1 },
     async run(goTo) {
       // With its number, it fails if somebody has added a version since the plan.
       const done = await call('SchemaService/RegisterSchema', { ...request, version });
@@ -181,17 +182,21 @@ export function deleteSchema(request, count) {
     dangerous: true,
     // As it is shown, because nobody can type an invisible character.
     confirmation: name,
-    plan: async () => ({
-      effect: permanent
-        ? `Removes ${what} for good. Records with an id that no other version has become unreadable.`
-        : `Soft-deletes ${what}. Old records stay readable, but topics with schema validation refuse new ones.`,
-      detail: permanent && findings('warn', (await call('SchemaService/PreviewSchemaDelete', { request })).response?.warnings),
-      command: almadiaLine('schemas delete', [subject], { version, permanent }),
-      async run(goTo) {
-        const { versions = [] } = await call('SchemaService/DeleteSchema', request);
-        if (permanent) goTo(versions.length < count ? ['schemas', subject] : ['schemas']);
-        return `Deleted ${what}.`;
-      },
-    }),
+    async plan() {
+      const warnings = permanent ? (await call('SchemaService/PreviewSchemaDelete', { request })).response?.warnings : undefined;
+      return {
+        effect: permanent
+          ? `Removes ${what} for good. Records with an id that no other version has become unreadable.`
+          : `Soft-deletes ${what}. Old records stay readable, but topics with schema validation refuse new ones.`,
+        detail: permanent && findings('warn', warnings),
+        stakes: { warnings: warnings?.length ?? 0 },
+        command: almadiaLine('schemas delete', [subject], { version, permanent }),
+        async run(goTo) {
+          const { versions = [] } = await call('SchemaService/DeleteSchema', request);
+          if (permanent) goTo(versions.length < count ? ['schemas', subject] : ['schemas']);
+          return `Deleted ${what}.`;
+        },
+      };
+    },
   };
 }

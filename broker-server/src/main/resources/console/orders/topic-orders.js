@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Orders that create, change and delete topics. A change carries the etag of the topic that its dialog showed.
+// Orders that create, change and delete topics. A change carries the etag of the topic that its plan was made for.
 
 import { asError, call } from '../lib/api.js';
-import { formatBytes, formatCount, num, partitionName, plural, upToRecords } from '../lib/format.js';
+import { formatBytes, formatCount, num, partitionName, plural, sumOf, upToRecords } from '../lib/format.js';
 import { may } from '../lib/login.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parsePairs, parseWhole } from '../lib/units.js';
@@ -21,7 +21,7 @@ import {
   windowSources,
 } from './topic-config.js';
 
-const QUEUE_PAGES_MAX = 20;
+const PAGES_MAX = 20;
 
 /** The partitions of a new topic, if neither the dialog nor the cluster's defaults name a number. */
 const PARTITIONS_USUAL = 6;
@@ -67,6 +67,15 @@ export const createTopic = () => ({
   },
 });
 
+/** @param {string | undefined} topic */
+const currentTopic = async (topic) => (await call('TopicService/GetTopic', { topic })).topic ?? {};
+
+/**
+ * A plan is confirmed for one version of its topic.
+ * @param {string | undefined} etag
+ */
+const versionStake = (etag) => ({ [`etag ${etag}`]: 1 });
+
 /** @param {Api.RetentionImpact} impact */
 const impactNotice = ({ records, bytes, freedBytes, unknownPartitions = [] }) => [
   num(records) > 0 && notice('warn', `This permanently removes ${upToRecords(records)} (${formatBytes(bytes)}).`),
@@ -85,8 +94,11 @@ async function planUpdate(request, effect, options) {
   if (Object.values(options).flat().length === 0) return { effect: 'Nothing changes yet.' };
   const name = request.topic?.topic ?? '';
   const { retentionImpact, warnings = [] } = await call('TopicService/UpdateTopic', { ...request, validateOnly: true });
+  const losses = { records: num(retentionImpact?.records), unknownPartitions: retentionImpact?.unknownPartitions?.length ?? 0 };
   return {
     effect,
+    stakes: { ...losses, ...versionStake(request.etag) },
+    dangerous: losses.records + losses.unknownPartitions > 0 || isCompacted(request.topic?.config),
     detail: [
       retentionImpact && impactNotice(retentionImpact),
       isCompacted(request.topic?.config) && notice('warn', 'This permanently removes all but the newest record of each key.'),
@@ -103,7 +115,7 @@ async function planUpdate(request, effect, options) {
  * @returns {Order}
  */
 export function changeSetting(described, setting) {
-  const { topic, etag } = described;
+  const { topic } = described;
   const config = settingsOf(described);
   // retention.group and retention.group.max.bytes are only valid together, and the settings of compaction belong together.
   const settings = TOPIC_SETTINGS.filter(({ key }) => key.startsWith(setting.key) || setting.key.startsWith(key));
@@ -112,17 +124,20 @@ export function changeSetting(described, setting) {
     verb: 'Apply',
     needs: ['TOPIC_MANAGE', topic],
     fields: settings.map((each) => settingField(each, config)),
-    plan(values) {
-      const changed = settings.filter((each) => values[each.key] !== settingText(each, config));
+    async plan(values) {
+      const current = await currentTopic(topic);
+      const now = settingsOf(current);
+      // A field that was left alone does not undo what somebody else has changed meanwhile.
+      const changed = settings.filter((each) => [config, now].every((known) => values[each.key] !== settingText(each, known)));
       const update = Object.fromEntries(changed.map((each) => [each.field, settingValue(each, values[each.key])]));
       return planUpdate(
         {
           topic: { topic, config: update },
           updateMask: changed.map(({ field }) => `config.${field}`).join(),
-          etag,
+          etag: current.etag,
           sources: windowSources(values['dedup.window']),
         },
-        changed.map((each) => `Changes ${each.key} from ${settingText(each, config)} to ${values[each.key]}.`).join(' '),
+        changed.map((each) => `Changes ${each.key} from ${settingText(each, now)} to ${values[each.key]}.`).join(' '),
         { config: changed.map(({ key }) => `${key}=${values[key]}`) },
       );
     },
@@ -133,13 +148,14 @@ export function changeSetting(described, setting) {
  * @param {Api.Topic} topic
  * @returns {Order}
  */
-export const addPartitions = ({ topic, partitions = 0, etag }) => ({
+export const addPartitions = ({ topic, partitions: shown }) => ({
   title: `Add partitions to ${topic}`,
   verb: 'Add partitions',
   needs: ['TOPIC_MANAGE', topic],
-  fields: [{ name: 'total', label: 'Partitions in all', required: true, help: `It has ${partitions} now.` }],
+  fields: [{ name: 'total', label: 'Partitions in all', required: true, help: `It has ${shown} now.` }],
   async plan({ total }) {
     const count = parseWhole(total);
+    const { partitions = 0, etag } = await currentTopic(topic);
     const effect = `Adds ${plural(count - partitions, 'partition')}. This cannot be undone.`;
     const plan = await planUpdate({ topic: { topic, partitions: count }, updateMask: 'partitions', etag }, effect, {
       partitions: count === partitions ? [] : [String(count)],
@@ -161,12 +177,13 @@ export const labelLines = (labels = {}) => Object.entries(labels).map((pair) => 
  * @param {Api.Topic} topic
  * @returns {Order}
  */
-export const changeLabels = ({ topic, labels = {}, etag }) => ({
+export const changeLabels = ({ topic, labels: shown }) => ({
   title: `Change the labels of ${topic}`,
   verb: 'Apply',
   needs: ['TOPIC_MANAGE', topic],
-  fields: [{ name: 'text', label: 'Labels', rows: 4, initial: labelLines(labels).join('\n'), help: 'One name=value per line.' }],
-  plan({ text }) {
+  fields: [{ name: 'text', label: 'Labels', rows: 4, initial: labelLines(shown).join('\n'), help: 'One name=value per line.' }],
+  async plan({ text }) {
+    const { labels = {}, etag } = await currentTopic(topic);
     const wanted = Object.fromEntries(parsePairs(text));
     const set = labelLines(wanted).filter((line) => !labelLines(labels).includes(line));
     const removed = Object.keys(labels).filter((name) => !Object.hasOwn(wanted, name));
@@ -182,7 +199,7 @@ export const changeLabels = ({ topic, labels = {}, etag }) => ({
 async function queueGroups(request) {
   const groups = [];
   let pageToken;
-  for (let pages = 0; pages === 0 || (pageToken && pages < QUEUE_PAGES_MAX); pages++) {
+  for (let pages = 0; pages === 0 || (pageToken && pages < PAGES_MAX); pages++) {
     /** @type {Api.ListQueueGroupsResponse} */
     const page = await call('QueueService/ListQueueGroups', { ...request, pageToken });
     groups.push(...(page.groups ?? []));
@@ -192,12 +209,17 @@ async function queueGroups(request) {
 }
 
 /**
- * The queue groups that work on a topic, or send their dead letters there.
+ * The groups that read a topic, work on it, or send their dead letters there.
  * @param {string} topic
  */
-async function affectedQueues(topic) {
-  if (!may('GROUP_DESCRIBE')) return muted('You may not see which queue groups use it.');
-  const [own, all] = await Promise.all([queueGroups({ topic, withStats: true }), queueGroups({})]);
+async function affectedGroups(topic) {
+  if (!may('GROUP_DESCRIBE')) return { detail: muted('You may not see which groups use it.'), stakes: {} };
+  const [own, all, readers] = await Promise.all([
+    queueGroups({ topic, withStats: true }),
+    queueGroups({}),
+    call('GroupService/ListGroups', { topic }),
+  ]);
+  const consumers = (readers.groups ?? []).filter(({ isOfQueue }) => !isOfQueue);
   const rows = [
     ...queuesOf(own.groups)
       .filter((queue) => queue.topic === topic)
@@ -206,34 +228,72 @@ async function affectedQueues(topic) {
       .filter(({ config }) => config?.deadLetterTopic === topic)
       .map(({ group }) => [group, 'its dead letters; new ones wait until you set another topic']),
   ];
-  return [
+  const detail = [
+    planTable(consumers, [
+      ['Consumer group', ({ group }) => group],
+      ['Loses', () => 'its offsets, and the records that it has not read', 'wide'],
+    ]),
+    readers.nextPageToken && muted('Further consumer groups read it.'),
     planTable(rows, [
       ['Queue group', ([group]) => group],
       ['Loses', ([, loss]) => loss, 'wide'],
     ]),
     all.nextPageToken && muted(`Only ${formatCount(all.groups.length)} queue groups were checked for their dead-letter topic.`),
   ];
+  const names = [...consumers.map(({ group }) => group), ...rows.map(([group]) => group)];
+  return { detail, stakes: Object.fromEntries(names.map((group) => [`group ${group}`, 1])) };
+}
+
+/**
+ * An upper bound for the partitions that have a leader, and the number of the others.
+ * @param {string} topic
+ * @param {number} partitions
+ */
+async function countRecords(topic, partitions) {
+  const count = { records: 0, uncounted: partitions };
+  let pageToken;
+  for (let pages = 0; pages === 0 || (pageToken && pages < PAGES_MAX); pages++) {
+    /** @type {Api.ListPartitionsResponse} */
+    const page = await call('TopicService/ListPartitions', { topic, pageSize: 10_000, pageToken });
+    const led = (page.partitions ?? []).filter(({ leaderBrokerId }) => leaderBrokerId);
+    count.records += sumOf(led, (each) => num(each.highWatermark) - num(each.logStartOffset));
+    count.uncounted -= led.length;
+    pageToken = page.nextPageToken;
+  }
+  return count;
 }
 
 /**
  * @param {Api.Topic} topic
  * @returns {Order}
  */
-export const deleteTopic = ({ topic = '', partitions, etag, config }) => ({
+export const deleteTopic = ({ topic = '' }) => ({
   title: `Delete ${topic}`,
   verb: 'Delete topic',
   needs: ['TOPIC_MANAGE', topic],
   dangerous: true,
   confirmation: topic,
   async plan() {
+    const { partitions = 0, etag, config } = await currentTopic(topic);
     await call('TopicService/DeleteTopic', { topic, etag, validateOnly: true });
+    const [{ records, uncounted }, groups] = await Promise.all([
+      countRecords(topic, partitions),
+      affectedGroups(topic).catch((thrown) => ({
+        detail: notice('warn', `Its groups are unknown. ${asError(thrown).message}`),
+        stakes: {},
+      })),
+    ]);
     const restorable =
       config?.tiering === 'TIERING_ON'
         ? 'Only its uploaded records can be restored, for a limited time.'
         : 'A deleted topic cannot be restored.';
     return {
-      effect: `Deletes ${topic} with all records in its ${plural(partitions, 'partition')}. ${restorable}`,
-      detail: await affectedQueues(topic).catch((thrown) => notice('warn', `Its queue groups are unknown. ${asError(thrown).message}`)),
+      effect: `Deletes ${topic} with ${upToRecords(records)} in its ${plural(partitions, 'partition')}. ${restorable}`,
+      detail: [
+        uncounted > 0 && notice('warn', `It also deletes the records of ${plural(uncounted, 'partition')} that could not be counted.`),
+        groups.detail,
+      ],
+      stakes: { records, ...groups.stakes, ...versionStake(etag) },
       command: almadiaLine('topics delete', [topic]),
       async run(goTo) {
         await call('TopicService/DeleteTopic', { topic, etag });
@@ -284,6 +344,7 @@ export const trimPartition = (source) => ({
     const { removedRecords, removedBytes } = await call('TopicService/TrimPartition', { ...request, validateOnly: true });
     return {
       effect: `Permanently removes ${upToRecords(removedRecords)} (${formatBytes(removedBytes)}).`,
+      stakes: { records: num(removedRecords) },
       command: almadiaLine('topics trim', [partitionName(source)], { 'before-offset': request.beforeOffset }),
       run: () => call('TopicService/TrimPartition', request).then((done) => `Removed ${upToRecords(done.removedRecords)}.`),
     };

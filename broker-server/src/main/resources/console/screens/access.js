@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who has which role, the ACLs, and the API keys.
 
-import { call } from '../lib/api.js';
+import { ApiError, call } from '../lib/api.js';
 import { code } from '../lib/dom.js';
 import { formatTime } from '../lib/format.js';
 import { isClusterWide, roleName, security } from '../lib/login.js';
@@ -9,7 +9,7 @@ import { useCall } from '../lib/query.js';
 import { param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { parseWhole } from '../lib/units.js';
-import { orderButton } from '../orders/order.js';
+import { orderButton, planTable } from '../orders/order.js';
 import { actionButton, commandBox } from '../ui/controls.js';
 import { badge, card, emptyState, muted, notice, pageHead, panel, stack } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
@@ -19,6 +19,7 @@ import { h } from '../vendor/preact.js';
 import { ROLE_COLUMNS } from './account.js';
 
 const ROLES = ['viewer', 'reader', 'writer', 'owner', 'operator', 'admin'].map((name) => [`ACCESS_ROLE_${name.toUpperCase()}`, name]);
+const KEY_PAGES_MAX = 20;
 const DAY_MS = 86_400_000;
 /** @type {Pick<Order, 'needs'>} */
 const ADMIN = { needs: ['CLUSTER_ADMINISTER'] };
@@ -42,6 +43,38 @@ const accessLine = (verb, { principal = '', role, topicPatterns, groupPatterns, 
  */
 const takes = (role, kind) => (kind === 'Subjects' ? ['writer', 'owner'].includes(roleName(role)) : !isClusterWide(role));
 
+/**
+ * @param {string} name
+ * @returns {Promise<boolean | undefined>} undefined if there are more keys than a plan loads
+ */
+async function hasKey(name) {
+  let pageToken;
+  for (let pages = 0; pages < KEY_PAGES_MAX; pages++) {
+    /** @type {Api.ListApiKeysResponse} */
+    const page = await call('AccessService/ListApiKeys', { pageToken });
+    if (page.keys?.some((key) => key.name === name)) return true;
+    pageToken = page.nextPageToken;
+    if (!pageToken) return false;
+  }
+  return undefined;
+}
+
+/**
+ * Sentences on the names in a binding that may be mistyped. A role may be granted before its key or topic exists.
+ * @param {Api.Binding} binding
+ */
+async function unknownNames({ principal = '', topicPatterns = [] }) {
+  const key = /^key:(.*)/.exec(principal)?.[1];
+  const hints = key !== undefined && (await hasKey(key)) === false ? [`There is no API key ${key} yet.`] : [];
+  for (const topic of topicPatterns.filter((pattern) => !pattern.endsWith('*'))) {
+    await call('TopicService/GetTopic', { topic }).catch((thrown) => {
+      if (!(thrown instanceof ApiError && thrown.permanent)) throw thrown;
+      hints.push(`There is no topic ${topic} yet.`);
+    });
+  }
+  return hints;
+}
+
 /** @returns {Order} */
 const grantRole = () => ({
   ...ADMIN,
@@ -58,7 +91,7 @@ const grantRole = () => ({
       when: (/** @type {Values} */ { role }) => takes(role, label),
     })),
   ],
-  plan(values) {
+  async plan(values) {
     const role = /** @type {Api.AccessRole} */ (values.role);
     const patterns = (name = '') =>
       !takes(role, name)
@@ -68,6 +101,8 @@ const grantRole = () => ({
             .map((each) => each.trim())
             .filter(Boolean);
     const principal = values.principal.includes(':') ? values.principal : `spiffe://almadia/client/${values.principal}`;
+    if (principal !== values.principal && (await hasKey(values.principal)))
+      return { effect: `${values.principal} is an API key. Write key:${values.principal} for the key, or ${principal} for a certificate.` };
     const binding = {
       principal,
       role,
@@ -76,8 +111,11 @@ const grantRole = () => ({
       producerPatterns: patterns('Producers'),
       subjectPatterns: patterns('Subjects'),
     };
+    const hints = await unknownNames(binding);
     return {
       effect: `Gives ${principal} the ${roleName(role)} role.`,
+      detail: hints.map((hint) => notice('warn', hint)),
+      stakes: Object.fromEntries(hints.map((hint) => [hint, 1])),
       command: accessLine('grant', binding),
       run: () => call('AccessService/GrantRole', { binding }).then(() => 'Granted.'),
     };
@@ -112,10 +150,16 @@ const createKey = (showToken) => ({
     { name: 'name', label: 'Name', required: true, size: 'half' },
     { name: 'days', label: 'Valid for days', placeholder: 'for ever', size: 'half' },
   ],
-  plan({ name, days }) {
+  async plan({ name, days }) {
     const lifetimeMs = parseWhole(days || '0') * DAY_MS;
+    const { bindings = [] } = await call('AccessService/ListBindings', { principal: `key:${name}` });
     return {
       effect: `Creates a key for the principal key:${name}.`,
+      detail: bindings.length > 0 && [
+        notice('warn', `The new key has these roles at once, because key:${name} has them already.`),
+        planTable(bindings, ROLE_COLUMNS),
+      ],
+      stakes: Object.fromEntries(bindings.map((binding) => [JSON.stringify(binding), 1])),
       command: almadiaLine('keys create', [name], { valid: lifetimeMs > 0 && `${lifetimeMs / DAY_MS}d` }),
       async run() {
         showToken((await call('AccessService/CreateApiKey', { name, lifetimeMs: String(lifetimeMs) })).token);

@@ -78,7 +78,8 @@ export function accountLinks() {
  */
 export function missingRole(title, permission, name = '*') {
   const role = roleFor(permission);
-  const patterns = permission.startsWith('GROUP') ? { group: name } : { topic: name };
+  const limit = permission.startsWith('GROUP') ? { group: name } : { topic: name };
+  const patterns = isClusterWide(`ACCESS_ROLE_${role.toUpperCase()}`) ? {} : limit;
   return panel(
     emptyState(
       title,

@@ -36,6 +36,12 @@ function brokerActions(broker, size = '') {
   );
 }
 
+/**
+ * The last known leader of a partition may be a broker that has stopped since.
+ * @param {Api.Broker} broker
+ */
+const leaderCount = ({ reachable, leaders }) => (reachable ? formatCount(leaders) : '–');
+
 /** @param {Api.Broker} broker */
 const diskUse = ({ diskBytes, freeBytes }) => (diskBytes ? `${Math.round(100 - (100 * num(freeBytes)) / num(diskBytes))}%` : '–');
 
@@ -59,7 +65,7 @@ const whereabouts = (broker) =>
 
 /** @satisfies {Record<string, (broker: Api.Broker) => number | undefined>} */
 const ORDERS = {
-  leaders: (broker) => broker.leaders,
+  leaders: (broker) => (broker.reachable ? broker.leaders : 0),
   replicas: (broker) => broker.replicas,
   in: (broker) => broker.traffic?.recordsInPerSecond,
   disk: (broker) => 1 - num(broker.freeBytes) / num(broker.diskBytes) || 0,
@@ -79,7 +85,7 @@ export function BrokersScreen() {
           [
             ['Broker', (row) => [linkTo('brokers', row.brokerId, `Broker ${row.brokerId}`), small(whereabouts(row))], undefined, 'name'],
             ['State', brokerBadge],
-            ['Leaders', (row) => formatCount(row.leaders), 'number', 'leaders'],
+            ['Leaders', leaderCount, 'number', 'leaders'],
             ['Replicas', (row) => formatCount(row.replicas), 'number', 'replicas'],
             ['In', (row) => (row.reachable ? formatRate(row.traffic?.recordsInPerSecond) : '–'), 'number', 'in'],
             ['Disk', (row) => [diskUse(row), small(diskOutlook(row))], 'number', 'disk'],
@@ -132,7 +138,7 @@ export function BrokerScreen({ brokerId }) {
     findingsOf(`brokers/${brokerId}`),
     whenLoaded(query, (broker) => [
       figures([
-        ['Leaders', formatCount(broker.leaders), `preferred for ${formatCount(broker.preferredLeaders)}`],
+        ['Leaders', leaderCount(broker), `preferred for ${formatCount(broker.preferredLeaders)}`],
         ['Replicas', formatCount(broker.replicas), broker.reachable && `${formatBytes(broker.logBytes)} of logs`],
         ['Disk used', diskUse(broker), diskOutlook(broker)],
         ['Clock', clockOffset(broker), 'against the median'],

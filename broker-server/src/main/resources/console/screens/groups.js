@@ -39,7 +39,8 @@ const groupBadge = ({ state, kafkaProtocolType }) =>
   badge(enumWords(state) + (kafkaProtocolType ? ' (Kafka)' : ''), STATE_TONES[enumWords(state)]);
 
 /** @param {Api.GroupSummary} group */
-function lagCell({ lag }) {
+function lagCell({ lag, isOfQueue }) {
+  if (isOfQueue) return '–';
   if (!lag) return muted('measuring');
   return [
     lag.rising && badge('not catching up', 'warn'),
@@ -101,6 +102,17 @@ export const GroupsScreen = () => [
 ];
 
 /**
+ * Whether the group stores which dead letters of a queue group were redriven. Only the list says so.
+ * @param {string} name
+ * @param {AbortSignal} signal
+ */
+async function belongsToQueue(name, signal) {
+  if (!name.endsWith('.redrive')) return false;
+  const { groups = [] } = await call('GroupService/ListGroups', { filter: name }, signal);
+  return groups.some(({ group, isOfQueue }) => group === name && isOfQueue);
+}
+
+/**
  * @param {string} name
  * @param {AbortSignal} signal
  */
@@ -118,6 +130,7 @@ async function loadGroup(name, signal) {
   if (partitions.length > PAGE_SIZE) partitions.sort((x, y) => num(y.lag?.records) - num(x.lag?.records));
   return {
     ...group,
+    isOfQueue: await belongsToQueue(name, signal),
     members,
     partitions,
     records,
@@ -200,17 +213,19 @@ export function GroupScreen({ name }) {
         status: group && groupBadge(group),
         about: group?.pausedUntil && `Resumes at ${formatTime(Date.parse(group.pausedUntil))}`,
       },
-      group && [
-        group.kafkaProtocolType
-          ? muted('Stop its Kafka consumers to reset or pause it.')
-          : [
-              orderButton('Reset offsets', () => resetOffsets(name, group.topics)),
-              group.state === 'GROUP_STATE_PAUSED'
-                ? orderButton('Resume', () => resumeGroup(name), 'primary')
-                : orderButton('Pause', () => pauseGroup(name)),
-            ],
-        orderButton('Delete', () => deleteGroup(group), 'risky'),
-      ],
+      group?.isOfQueue && muted('It stores which dead letters of its queue were redriven, so it cannot be reset or deleted.'),
+      group &&
+        !group.isOfQueue && [
+          group.kafkaProtocolType
+            ? muted('Stop its Kafka consumers to reset or pause it.')
+            : [
+                orderButton('Reset offsets', () => resetOffsets(name, group.topics)),
+                group.state === 'GROUP_STATE_PAUSED'
+                  ? orderButton('Resume', () => resumeGroup(name), 'primary')
+                  : orderButton('Pause', () => pauseGroup(name)),
+              ],
+          orderButton('Delete', () => deleteGroup(group), 'risky'),
+        ],
     ),
     findingsOf(`groups/${name}`),
     whenLoaded(query, ({ members, partitions, topics, records, timeMs, complete, coordinatorBrokerId }) => [
