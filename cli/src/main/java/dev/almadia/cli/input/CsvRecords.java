@@ -9,6 +9,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
+import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
@@ -27,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one record per row of a CSV or similarly delimited file with a header. One column may be
  * the key. If one column is the value, the others become headers; otherwise the value is a JSON
- * object of the cells. {@link CsvCells} gives them their types. Only the current row is in memory.
- * One thread.
+ * object of the cells. {@link CsvCells} gives them their types. An export is known by its header,
+ * and read by {@link ExportedRows}. Only the current row is in memory. One thread.
  */
 public final class CsvRecords implements RecordInput {
   /** How the parser says where a problem is. */
@@ -41,6 +42,9 @@ public final class CsvRecords implements RecordInput {
   private final Consumer<String> notes;
   private final LineWarnings remarks;
   private CsvCells types = CsvCells.TEXT;
+  private @Nullable String timestampName;
+  private int timestampColumn = -1;
+  private boolean isExport;
   private @Nullable Rows rows;
 
   /**
@@ -67,6 +71,12 @@ public final class CsvRecords implements RecordInput {
   /** Gives the cells the types of schemas. Otherwise they stay text. */
   public CsvRecords withTypes(CsvCells cells) {
     types = cells;
+    return this;
+  }
+
+  /** Takes the timestamps from this column, which also stays in the value or the headers. */
+  public CsvRecords withTimestamps(@Nullable String column) {
+    timestampName = column;
     return this;
   }
 
@@ -116,7 +126,21 @@ public final class CsvRecords implements RecordInput {
         long _ = text.skip(Long.MAX_VALUE);
         return null;
       }
+      CsvLayout export = overrides.columns().isEmpty() ? ExportedRows.layoutOf(head) : null;
+      if (export != null) {
+        isExport = true;
+        notes.accept("the table is an export, so each row becomes the record that it was made of");
+        return new Rows(export, export.names(), export.open(text).iterator(), -1, -1);
+      }
       table = CsvLayout.find(head, isAll, overrides);
+    }
+    timestampColumn = timestampName == null ? -1 : CsvLayout.indexOf(table.names(), timestampName);
+    for (String name : overrides.columns()) {
+      if (CsvLayout.indexOf(table.names(), name) < 0) {
+        throw new BadInputException(
+            table.headerLineNumber(),
+            "it has no column '" + name + "'; there are: " + String.join(", ", table.names()));
+      }
     }
     int key = keyName == null ? -1 : CsvLayout.indexOf(table.names(), keyName);
     int value = valueName == null ? -1 : CsvLayout.indexOf(table.names(), valueName);
@@ -150,7 +174,17 @@ public final class CsvRecords implements RecordInput {
     if (!CsvLayout.fits(cells, names.size())) {
       throw CsvLayout.misfit(lineNumber, cells, known.table().headerLineNumber(), names);
     }
+    if (isExport) {
+      return ExportedRows.itemOf(cells.subList(0, names.size()), lineNumber, text.isOpen());
+    }
     Record.Builder record = Record.newBuilder();
+    if (timestampColumn >= 0) {
+      try {
+        record.setTimestampMs(TimestampParser.ofRecord(cells.get(timestampColumn).strip()));
+      } catch (IllegalArgumentException e) {
+        throw new BadInputException(lineNumber, "timestamp " + e.getMessage(), text.isOpen());
+      }
+    }
     StringWriter value = new StringWriter();
     JsonWriter fields = new JsonWriter(value).beginObject();
     int empty = 0;

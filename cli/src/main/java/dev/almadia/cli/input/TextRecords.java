@@ -25,6 +25,7 @@ public final class TextRecords implements RecordInput {
   private final String withoutSeparator;
   private final LineWarnings remarks;
   private final boolean isJson;
+  private @Nullable ByteString tombstone;
   private long number;
 
   /**
@@ -53,6 +54,12 @@ public final class TextRecords implements RecordInput {
     this.remarks = new LineWarnings(notes);
   }
 
+  /** A line with a key and this text as its value becomes a record without a value. */
+  public TextRecords withTombstone(@Nullable String text) {
+    tombstone = text == null ? null : ByteString.copyFromUtf8(text);
+    return this;
+  }
+
   @Override
   public @Nullable Item next() throws IOException {
     byte[] line = lines.next();
@@ -68,6 +75,9 @@ public final class TextRecords implements RecordInput {
     int end = separator == null ? -1 : indexOf(line, separator);
     if (separator != null && end >= 0) {
       record.setKey(bytes.substring(0, end)).setValue(bytes.substring(end + separator.length));
+      if (record.getValue().equals(tombstone)) {
+        record.clearValue();
+      }
     } else if (separator != null) {
       remarks.add(number, withoutSeparator);
     } else if (isBlank(line)) {

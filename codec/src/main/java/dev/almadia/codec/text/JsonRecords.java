@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one record per JSON object. An object may span lines, and all may be in one array. The
  * fields key, value, headers, timestamp, recordId and partition are optional. The output of {@code
- * consume} and of the HTTP record and queue routes is valid input. Only the current record is in
- * memory. One thread.
+ * consume}, of the console and of the HTTP record and queue routes is valid input. Only the current
+ * record is in memory. One thread.
  */
 public final class JsonRecords implements RecordInput {
   private static final List<String> FIELDS =
@@ -46,6 +46,7 @@ public final class JsonRecords implements RecordInput {
           "partitions",
           "topic",
           "offset",
+          "appended",
           "transactionId",
           "schemaId",
           "keySchemaId",
@@ -241,6 +242,7 @@ public final class JsonRecords implements RecordInput {
     private final Part value = new Part();
     private @Nullable Integer partition;
     private int partitions;
+    private long appendedMs;
     private boolean isCopy;
 
     /** Returns null for the end line of an HTTP stream. */
@@ -265,6 +267,9 @@ public final class JsonRecords implements RecordInput {
         }
       }
       json.endObject();
+      if (!seen.contains("timestamp")) {
+        record.setTimestampMs(appendedMs);
+      }
       if (key.origin.hasStored()) {
         record.getHeadersList().stream()
             .filter(header -> Documents.namesSchema(header, true))
@@ -322,7 +327,8 @@ public final class JsonRecords implements RecordInput {
         case "recordId" -> record.setRecordId(content());
         case "recordIdBase64" -> record.setRecordId(base64(field));
         case "headers" -> headers();
-        case "timestamp" -> record.setTimestampMs(timestamp());
+        case "timestamp" -> record.setTimestampMs(timestamp(field));
+        case "appended" -> appendedMs = timestamp(field);
         case "partition" -> partition = integer(field);
         case "partitions" -> partitions = integer(field);
         case "keySchemaId" -> key.origin.setSchemaId(integer(field));
@@ -369,14 +375,11 @@ public final class JsonRecords implements RecordInput {
       }
     }
 
-    private long timestamp() throws IOException {
-      String text = json.nextString();
+    private long timestamp(String field) throws IOException {
       try {
-        return text.matches("-?[0-9]+")
-            ? TimestampParser.millis(text)
-            : TimestampParser.parse(text, null).toEpochMilli();
-      } catch (ArithmeticException | IllegalArgumentException e) {
-        throw new IllegalArgumentException("timestamp " + e.getMessage(), e);
+        return TimestampParser.ofRecord(json.nextString());
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException(field + " " + e.getMessage(), e);
       }
     }
 

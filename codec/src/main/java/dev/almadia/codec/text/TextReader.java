@@ -4,9 +4,11 @@ package dev.almadia.codec.text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.yaml.snakeyaml.reader.UnicodeReader;
@@ -47,7 +49,15 @@ public final class TextReader extends Reader {
 
   /** Wraps an unread stream, and reads it lazily. */
   public TextReader(InputStream in) {
-    this.decoder = new UnicodeReader(new PromptStart(in));
+    this(in, StandardCharsets.UTF_8);
+  }
+
+  /** Reads text in this encoding. With UTF-8, a byte order mark may still choose UTF-16. */
+  public TextReader(InputStream in, Charset encoding) {
+    this.decoder =
+        encoding.equals(StandardCharsets.UTF_8)
+            ? new UnicodeReader(new PromptStart(in))
+            : new InputStreamReader(in, encoding.newDecoder());
   }
 
   /** Decodes a whole file, whose size the caller has bounded. */

@@ -67,6 +67,19 @@ public final class TimestampParser {
     }
   }
 
+  /**
+   * Reads the timestamp of a record: milliseconds since 1970, or a time with a zone.
+   *
+   * @throws IllegalArgumentException with one line that says what is wrong and what to write
+   */
+  public static long ofRecord(String text) {
+    try {
+      return text.matches("-?[0-9]+") ? millis(text) : parse(text, null).toEpochMilli();
+    } catch (ArithmeticException e) {
+      throw wrong(text, "is too far from today; write it like " + RIGHT_FORM);
+    }
+  }
+
   private static Instant parseLoosely(String text, @Nullable ZoneOffset zone) {
     Matcher whole = WHOLE.matcher(text.toLowerCase(Locale.ROOT));
     if (!whole.matches()) {
