@@ -31,7 +31,7 @@ async function asksAgainIfAChangeNowRemovesMore(user) {
   await fill('growing', 6);
   await user.dialog.locator('button.danger').click();
   await user.sees('permanently removes up to 550 records');
-  assert.equal((await getTopic('growing')).config.retentionRecords, undefined);
+  assert.equal((await getTopic('growing')).config.retentionRecords, '-1');
   // A topic that never stops growing can still be changed.
   await fill('growing', 1);
   await user.confirm();
