@@ -21,7 +21,8 @@ final class CsvOptions {
       names = "--from-csv",
       description =
           "Read a table with a header, separated by commas, semicolons or tabs; each row"
-              + " becomes a record with its cells as a JSON object. With --encode, the schema gives the cells their types")
+              + " becomes a record with its cells as a JSON object. With --encode, the schema gives the cells their types."
+              + " An export of consume or the console becomes its records again")
   private boolean fromCsv;
 
   @Option(
@@ -35,6 +36,12 @@ final class CsvOptions {
       paramLabel = "NAME",
       description = "With --from-csv: the column of the value; the others are headers")
   private @Nullable String valueColumn;
+
+  @Option(
+      names = "--timestamp-column",
+      paramLabel = "NAME",
+      description = "With --from-csv: the column of the timestamp")
+  private @Nullable String timestampColumn;
 
   @Option(
       names = "--column-separator",
@@ -76,6 +83,10 @@ final class CsvOptions {
       throw CliException.usage(
           "--key-column, --value-column, --column-separator and --header-line need --from-csv");
     }
+    if (timestampColumn != null && !fromCsv) {
+      throw CliException.usage(
+          "--timestamp-column needs --from-csv; JSON lines have --timestamp-field");
+    }
     if (headerLine != null && headerLine < 1) {
       throw CliException.usage("--header-line must be at least 1");
     }
@@ -87,13 +98,15 @@ final class CsvOptions {
   RecordInput open(TextReader text, Map<String, InputSchema> schemas, Consumer<String> notes) {
     Character separator =
         columnSeparator == null ? null : ProduceInput.unescaped(columnSeparator).charAt(0);
-    List<String> columns = Stream.of(keyColumn, valueColumn).flatMap(Stream::ofNullable).toList();
+    List<String> columns =
+        Stream.of(keyColumn, valueColumn, timestampColumn).flatMap(Stream::ofNullable).toList();
     return new CsvRecords(
             text,
             new CsvLayout.Overrides(separator, headerLine == null ? 0 : headerLine, columns),
             keyColumn,
             valueColumn,
             notes)
+        .withTimestamps(timestampColumn)
         .withTypes(new CsvCells(schemas.get("key"), schemas.get("value"), hasDecimalComma));
   }
 }

@@ -27,6 +27,7 @@ final class DeliveryTally {
   private final AtomicLong unknown = new AtomicLong();
   private final AtomicReference<AlmadiaException> firstFailure = new AtomicReference<>();
   private final AtomicReference<IOException> writeFailure = new AtomicReference<>();
+  private final SentLines lines = new SentLines();
   private final @Nullable Writer acks;
   private volatile long firstFailedLine;
   private volatile boolean isStopped;
@@ -35,8 +36,24 @@ final class DeliveryTally {
     this.acks = acks;
   }
 
+  /** Notes a record that is about to be sent; false if the process ends, so that it must not be. */
+  synchronized boolean maybeBegin(long lineNumber) {
+    if (!isStopped) {
+      lines.sent(lineNumber);
+    }
+    return !isStopped;
+  }
+
+  /** Tells the user at which line to go on. */
+  String whereToGoOn() {
+    return lines.advice();
+  }
+
   /** Notes the end of one record; exactly one of ack and error is null. */
   void done(@Nullable Acknowledged ack, @Nullable Throwable error, long lineNumber) {
+    boolean isRefused =
+        error instanceof AlmadiaException refusal && refusal.outcome() == Outcome.NOT_APPLIED;
+    lines.answered(lineNumber, ack != null, !isRefused);
     if (ack != null) {
       write(ack, lineNumber);
       acknowledged.incrementAndGet();
@@ -47,7 +64,7 @@ final class DeliveryTally {
       if (firstFailure.compareAndSet(null, failure)) {
         firstFailedLine = lineNumber;
       }
-      if (failure.outcome() == Outcome.NOT_APPLIED) {
+      if (isRefused) {
         notApplied.incrementAndGet();
         return;
       }
@@ -152,7 +169,7 @@ final class DeliveryTally {
   }
 
   /** Nothing more is to be sent: the process ends. */
-  void stop() {
+  synchronized void stop() {
     isStopped = true;
   }
 

@@ -66,8 +66,13 @@ final class EncodeOptions {
     return encodesKeys || encodesValues;
   }
 
+  /** Whether a later run gives each key the same bytes, and so the same partition. */
+  boolean hasStableKeys() {
+    return !encodesKeys || keyVersion >= 1;
+  }
+
   void check(boolean resumes) {
-    if (resumes && encodesKeys && keyVersion < 1) {
+    if (resumes && !hasStableKeys()) {
       throw CliException.usage(
           "--resume with --encode-key needs --key-schema-version N, because a key's partition depends on its schema's id");
     }

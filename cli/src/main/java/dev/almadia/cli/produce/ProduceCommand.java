@@ -25,7 +25,6 @@ import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.Topic;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -36,11 +35,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
 
 /** Produces records from lines of text or JSON. */
 @Command(
@@ -54,6 +58,7 @@ import picocli.CommandLine.Parameters;
       "  echo hello | almadia produce orders",
       "  echo 'customer-1:hello' | almadia produce orders --key-separator :",
       "  almadia produce orders --from-json --file examples/data/orders.jsonl",
+      "  almadia produce orders --file sales.jsonl --key-field customer --dry-run",
       "  echo '{\"id\": 7}' | almadia produce orders --encode  # with its schema",
       "  almadia produce images --file logo.png --whole  # one record",
       "  almadia produce orders --file day.txt --idempotent import --resume",
@@ -68,8 +73,10 @@ public final class ProduceCommand extends ClientCommand {
   private static final int RATE_RECORDS_MIN = 100;
 
   private static final Duration DELIVERY_DEFAULT = Duration.ofSeconds(60);
+  private static final String NOTHING_SENT = "nothing was sent";
   private static final int FLUSH_EVERY_RECORDS = 256;
 
+  @Spec private CommandSpec spec;
   @Mixin private ProduceInput input;
   @Mixin private JobOptions jobs;
   @Mixin private EncodeOptions encoding;
@@ -93,6 +100,9 @@ public final class ProduceCommand extends ClientCommand {
   private Codec codec = Codec.CODEC_UNSPECIFIED;
   private int partitions;
   private long leftOut;
+
+  /** The command that finishes this run without duplicates; null if there is none. */
+  private volatile @Nullable String resumeCommand;
 
   /** Number of a last line that was not sent, because more of it may come; 0 if there is none. */
   private long unfinishedLine;
@@ -155,37 +165,152 @@ public final class ProduceCommand extends ClientCommand {
       description = "Never resend: report unanswered batches as unknown")
   private boolean notIdempotent;
 
+  @Option(
+      names = "--dry-run",
+      description = "Check the whole input against the topic, and create and store nothing")
+  private boolean dryRun;
+
   @Override
   public Integer call() throws IOException {
     check();
-    try (AlmadiaClient client = global.connect();
-        Writer acks = acksFile == null ? Writer.nullWriter() : openAcks(acksFile)) {
-      InputStream bytes = input.open(console);
-      Topic found = UsedTopics.get(client.admin(), topic);
+    try (AlmadiaClient client = global.connect()) {
+      InputBytes bytes = input.open(console);
+      Topic found = dryRun ? client.admin().getTopic(topic) : UsedTopics.get(client.admin(), topic);
       checkTopic(client, found);
       jobs.checkTopic(client, found);
-      RecordInput records =
-          input.records(bytes, console, client.schemas(), encoding.requests(topic));
+      RecordInput records = records(bytes, client, console::say);
+      if (!dryRun && !input.isFile()) {
+        return load(client, records, console::say, false);
+      }
+      long count = checkAll(records, found);
+      if (dryRun) {
+        return reportCheck(records, count);
+      }
+      boolean isLong = rate > 0 || bytes.count() > batchBytes;
+      bytes.rewind();
+      boolean isNamedHere = count > 1 && mayNameImport();
+      if (isNamedHere) {
+        name = ImportNames.create(client.admin(), topic);
+      }
+      // The check has said all that there is to say about single lines.
+      Consumer<String> silent = _ -> {};
+      return load(client, records(bytes, client, silent), silent, isNamedHere && isLong);
+    } catch (IOException e) {
+      throw new CliException(ExitCode.FAILED, unreadable(e));
+    } finally {
+      input.close();
+    }
+  }
+
+  private RecordInput records(InputBytes bytes, AlmadiaClient client, Consumer<String> notes) {
+    return input.records(bytes, notes, client.schemas(), encoding.requests(topic));
+  }
+
+  private boolean isOneBatch() {
+    return atomic || expectedOffset != null;
+  }
+
+  private boolean isUnnumbered() {
+    return resend || notIdempotent || (input.recordId() != null && name == null);
+  }
+
+  private boolean mayNameImport() {
+    return name == null && !isUnnumbered() && !isOneBatch() && encoding.hasStableKeys();
+  }
+
+  /** Whether the rest of an unfinished last line may come later. An import's file is complete. */
+  private boolean mayGrow() {
+    return name != null && !ImportNames.isOne(name) && input.isFile();
+  }
+
+  /** Reads the whole input and sends none of it. Returns the number of its records. */
+  private long checkAll(RecordInput records, Topic found) throws IOException {
+    TopicRules rules = new TopicRules(found, isOneBatch());
+    AtomicInput together = new AtomicInput(partitions);
+    AtomicLong count = new AtomicLong();
+    try (Progress progress =
+        input.isTyped(console)
+            ? Progress.hidden(console)
+            : new Progress(console, global.color, "check", -1, count::get)) {
+      RecordInput.Item item;
+      while ((item = next(records, null, console::say)) != null) {
+        if (isOneBatch()) {
+          together.add(item);
+        }
+        rules.check(item);
+        if (count.incrementAndGet() % FLUSH_EVERY_RECORDS == 0) {
+          progress.update();
+        }
+      }
+    } catch (BadInputException e) {
+      if (!resume || !e.isCutOff() || !mayGrow()) {
+        throw new CliException(ExitCode.FAILED, refusal(e, NOTHING_SENT));
+      }
+    } catch (EncodeException e) {
+      if (!resume || e.openLine() == 0 || !mayGrow()) {
+        throw new CliException(e.exitCode(), e.line(NOTHING_SENT));
+      }
+    }
+    return count.get();
+  }
+
+  private int reportCheck(RecordInput records, long count) {
+    records.remarks().forEach(console::say);
+    console.say(
+        (Units.records(count) + " checked, " + Units.bytes((double) input.bytesRead()) + " read; ")
+            + (NOTHING_SENT + " (--dry-run)"));
+    if (global.output != null) {
+      JsonObject tree = new JsonObject();
+      tree.addProperty("topic", topic);
+      tree.addProperty("checked", count);
+      tree.addProperty("bytes", input.bytesRead());
+      Table table = new Table("CHECKED", "BYTES");
+      table.row(count, input.bytesRead());
+      output().tree(tree, table);
+    }
+    return ExitCode.OK;
+  }
+
+  /**
+   * Sends the records.
+   *
+   * @param announces whether to give the command that resumes at once, since a kill allows no words
+   */
+  private int load(
+      AlmadiaClient client, RecordInput records, Consumer<String> notes, boolean announces)
+      throws IOException {
+    String named = name;
+    if (named != null && resume && ImportNames.isOne(named)) {
+      ImportNames.requireUnfinished(client.admin(), topic, named);
+    }
+    try (Writer acks = acksFile == null ? Writer.nullWriter() : openAcks(acksFile)) {
       DeliveryTally tally = new DeliveryTally(acksFile == null ? null : acks);
       long startNanos = System.nanoTime();
       Duration delivery = global.timeoutOr(DELIVERY_DEFAULT);
       try (Producer producer = client.producer(topic, options(delivery));
           Progress progress = progress(tally);
-          ProduceInterrupt interrupt = new ProduceInterrupt(console, producer, tally)) {
-        ResumeState before = name == null ? null : sentBefore(producer, name);
+          ProduceInterrupt interrupt =
+              new ProduceInterrupt(console, producer, tally, () -> sayHowToGoOn(tally))) {
+        ResumeState before = named == null ? null : sentBefore(producer, named);
+        if (announces) {
+          sayResumeCommand("if this import is interrupted, finish it");
+        }
         try {
-          if (atomic || expectedOffset != null) {
-            sendTogether(records, client, producer, tally, before);
+          if (isOneBatch()) {
+            sendTogether(records, notes, client, producer, tally, before);
           } else {
-            sendAll(records, producer, tally, progress, before);
+            sendAll(records, notes, producer, tally, progress, before);
           }
         } catch (BadInputException e) {
-          if (!resume || !e.isCutOff() || !input.isFile(console)) {
-            throw refused(e, producer, tally);
+          if (!resume || !e.isCutOff() || !mayGrow()) {
+            String others = sendEarlier(producer, tally);
+            throw new CliException(
+                tally.acknowledged() > 0 ? ExitCode.PARTLY_DONE : ExitCode.FAILED,
+                refusal(e, others));
           }
           unfinishedLine = e.lineNumber();
         } catch (EncodeException e) {
-          if (!resume || e.openLine() == 0 || !input.isFile(console)) {
+          if (!resume || e.openLine() == 0 || !mayGrow()) {
             String others = sendEarlier(producer, tally);
             throw new CliException(
                 tally.acknowledged() > 0 ? ExitCode.PARTLY_DONE : e.exitCode(), e.line(others));
@@ -198,11 +323,33 @@ public final class ProduceCommand extends ClientCommand {
       }
       records.remarks().forEach(console::say);
       input.remarks().forEach(console::say);
-      return report(tally, (System.nanoTime() - startNanos) / 1e9);
-    } catch (IOException e) {
-      throw new CliException(ExitCode.FAILED, unreadable(e));
-    } finally {
-      input.close();
+      int exitCode = report(tally, (System.nanoTime() - startNanos) / 1e9);
+      if (tally.exitCode() != ExitCode.OK) {
+        sayHowToGoOn(tally);
+      } else if (named != null && ImportNames.isOne(named)) {
+        ImportNames.release(client.admin(), topic, named, console);
+      }
+      return exitCode;
+    }
+  }
+
+  private void sayHowToGoOn(DeliveryTally tally) {
+    if (resumeCommand != null) {
+      sayResumeCommand("finish the import");
+    } else if (!isOneBatch() && !input.isTyped(console)) {
+      console.say(tally.whereToGoOn());
+    }
+  }
+
+  private void sayResumeCommand(String when) {
+    String command = resumeCommand;
+    if (command != null) {
+      console.say(
+          when
+              + " without duplicates"
+              + (input.isStandardInput() ? ", from the same standard input:" : ":"));
+      // A wrapped line could not be pasted.
+      console.err().println("  " + command);
     }
   }
 
@@ -280,7 +427,7 @@ public final class ProduceCommand extends ClientCommand {
 
   private ProducerOptions base() {
     ProducerOptions options = ProducerOptions.defaults();
-    if (resend || notIdempotent || (input.recordId() != null && name == null)) {
+    if (isUnnumbered()) {
       // Of what has ids, the second copy is known: it may be sent again.
       return options.withoutIdempotence().withResend(!notIdempotent).withDirect(direct);
     }
@@ -296,6 +443,15 @@ public final class ProduceCommand extends ClientCommand {
 
   private ResumeState sentBefore(Producer producer, String id) {
     ResumeState before = new ResumeState(id, producer.positions());
+    // Records of another input under this name would make --resume skip the wrong ones.
+    if (input.isFile() && (resume || before.records() == 0) && encoding.hasStableKeys()) {
+      ParseResult typed = spec.commandLine().getParseResult();
+      List<String> options =
+          typed.hasMatchedOption("--idempotent")
+              ? (resume ? List.of() : List.of("--resume"))
+              : List.of("--idempotent", id, "--resume");
+      resumeCommand = ImportNames.command(typed.originalArgs(), options);
+    }
     if (before.hashedAmong() < partitions) {
       console.say(
           "producer '"
@@ -321,6 +477,7 @@ public final class ProduceCommand extends ClientCommand {
   /** Sends all of the input in one batch, or nothing. */
   private void sendTogether(
       RecordInput lines,
+      Consumer<String> notes,
       AlmadiaClient client,
       Producer producer,
       DeliveryTally tally,
@@ -328,7 +485,9 @@ public final class ProduceCommand extends ClientCommand {
       throws IOException {
     AtomicInput together = new AtomicInput(partitions);
     RecordInput.Item last = null;
-    for (RecordInput.Item item = next(lines, before); item != null; item = next(lines, before)) {
+    for (RecordInput.Item item = next(lines, before, notes);
+        item != null;
+        item = next(lines, before, notes)) {
       together.add(item);
       last = item;
     }
@@ -381,13 +540,13 @@ public final class ProduceCommand extends ClientCommand {
   }
 
   /** The next record with all that the command line says of it; null at the end. */
-  private RecordInput.@Nullable Item next(RecordInput lines, @Nullable ResumeState before)
-      throws IOException {
+  private RecordInput.@Nullable Item next(
+      RecordInput lines, @Nullable ResumeState before, Consumer<String> notes) throws IOException {
     RecordInput.Item item = lines.next();
     if (item == null) {
       return null;
     }
-    RecordInput.Item complete = input.complete(item, partitions, console);
+    RecordInput.Item complete = input.complete(item, partitions, notes);
     return complete.with(
         jobs.complete(complete.record(), console),
         before == null ? complete.partition() : Integer.valueOf(before.partition(complete)));
@@ -399,6 +558,7 @@ public final class ProduceCommand extends ClientCommand {
 
   private void sendAll(
       RecordInput lines,
+      Consumer<String> notes,
       Producer producer,
       DeliveryTally tally,
       Progress progress,
@@ -406,7 +566,9 @@ public final class ProduceCommand extends ClientCommand {
       throws IOException {
     long count = 0;
     Pacer pace = new Pacer(rate);
-    for (RecordInput.Item item = next(lines, before); item != null; item = next(lines, before)) {
+    for (RecordInput.Item item = next(lines, before, notes);
+        item != null;
+        item = next(lines, before, notes)) {
       if (before != null && resume && before.isThere(before.partition(item))) {
         continue;
       }
@@ -415,6 +577,9 @@ public final class ProduceCommand extends ClientCommand {
       }
       pace.await();
       long number = item.number();
+      if (!tally.maybeBegin(number)) {
+        return;
+      }
       try {
         var _ =
             producer
@@ -439,7 +604,7 @@ public final class ProduceCommand extends ClientCommand {
    * would take what is sent now for all of it.
    */
   private boolean isUnfinished(RecordInput.Item item) {
-    if (name == null || !item.isOpen() || !input.isFile(console)) {
+    if (!item.isOpen() || !mayGrow()) {
       return false;
     }
     if (resume) {
@@ -455,25 +620,25 @@ public final class ProduceCommand extends ClientCommand {
     return false;
   }
 
-  private CliException refused(BadInputException why, Producer producer, DeliveryTally tally) {
-    String others = sendEarlier(producer, tally);
-    return new CliException(
-        tally.acknowledged() > 0 ? ExitCode.PARTLY_DONE : ExitCode.FAILED,
-        (why.lineNumber() == 0
-                ? input.name() + " cannot be read: "
-                : "line " + why.lineNumber() + " is not a valid record: ")
-            + input.advice(why)
-            + ("; " + others));
+  private String refusal(BadInputException why, String others) {
+    return (why.lineNumber() == 0
+            ? input.name() + " cannot be read: "
+            : "line " + why.lineNumber() + " is not a valid record: ")
+        + input.advice(why)
+        + ("; " + others);
   }
 
   /** What came before a bad line is good: it gets its chance first. Returns what became of it. */
   private String sendEarlier(Producer producer, DeliveryTally tally) {
     boolean _ = producer.flush(global.timeoutOr(DELIVERY_DEFAULT));
     tally.flushAcks();
-    return tally.all() == 0
-        ? "nothing was sent"
-        : Units.records(tally.acknowledged())
-            + " before it acknowledged; it and what follows were not sent";
+    if (tally.all() == 0) {
+      return NOTHING_SENT;
+    }
+    sayResumeCommand("after the error below, finish the import");
+    return (Units.records(tally.acknowledged()) + " before it acknowledged")
+        + "; it and what follows were not sent"
+        + (resumeCommand == null ? "; " + tally.whereToGoOn() : "");
   }
 
   private static void finish(

@@ -7,6 +7,7 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.HeaderConverter;
 import dev.almadia.cli.input.InputSchema;
 import dev.almadia.cli.input.JsonDocuments;
+import dev.almadia.cli.input.JsonFields;
 import dev.almadia.cli.input.LineReader;
 import dev.almadia.cli.input.TextRecords;
 import dev.almadia.cli.input.WholeInput;
@@ -20,16 +21,16 @@ import dev.almadia.codec.text.TextReader;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
-import java.io.FileInputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -37,13 +38,21 @@ import picocli.CommandLine.Option;
 /** Options of {@code produce} that select the input and map it to records. */
 final class ProduceInput {
   private static final String LINE = "{line}";
-  private static final Path STANDARD_INPUT = Path.of("/proc/self/fd/0");
 
   @Option(
       names = "--file",
       paramLabel = "FILE",
-      description = "Read this file instead of standard input")
+      description =
+          "Read this file instead of standard input. All of it is checked before any is sent")
   private @Nullable Path file;
+
+  @Option(
+      names = "--encoding",
+      paramLabel = "NAME",
+      description =
+          "Encoding of the input, such as windows-1252; records hold UTF-8 (default: UTF-8, or"
+              + " UTF-16 with a byte order mark)")
+  private @Nullable String encodingName;
 
   @Option(
       names = "--from-json",
@@ -73,6 +82,26 @@ final class ProduceInput {
   private @Nullable String keySeparator;
 
   @Option(
+      names = "--tombstone",
+      paramLabel = "TEXT",
+      description =
+          "With --key-separator: a line whose value is TEXT, which may be empty, deletes its key")
+  private @Nullable String tombstone;
+
+  @Option(
+      names = "--key-field",
+      paramLabel = "FIELD",
+      description =
+          "For JSON lines: the field of the key, such as customer.id. The value stays as it is")
+  private @Nullable String keyField;
+
+  @Option(
+      names = "--timestamp-field",
+      paramLabel = "FIELD",
+      description = "For JSON lines: the field of the timestamp")
+  private @Nullable String timestampField;
+
+  @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
       converter = HeaderConverter.class,
@@ -88,7 +117,7 @@ final class ProduceInput {
   @Option(
       names = "--keep-partitions",
       description =
-          "When the input is the output of consume: keep each record's partition, even if"
+          "When the input is an export: keep each record's partition, even if"
               + " the topics' numbers of partitions differ (default: then partition by key)")
   private boolean keepPartitions;
 
@@ -106,31 +135,9 @@ final class ProduceInput {
   /** How many records with a key are elsewhere than where they were copied from. */
   private long moved;
 
-  private @Nullable Counted stream;
+  private Charset encoding = StandardCharsets.UTF_8;
+  private @Nullable InputBytes stream;
   private @Nullable EncodedInput encoded;
-
-  /** Counts what is read. */
-  private static final class Counted extends FilterInputStream {
-    private long bytes;
-
-    Counted(InputStream in) {
-      super(in);
-    }
-
-    @Override
-    public int read() throws IOException {
-      int one = in.read();
-      bytes += one < 0 ? 0 : 1;
-      return one;
-    }
-
-    @Override
-    public int read(byte[] to, int offset, int length) throws IOException {
-      int count = in.read(to, offset, length);
-      bytes += Math.max(0, count);
-      return count;
-    }
-  }
 
   @Nullable Integer partition() {
     return partition;
@@ -142,7 +149,7 @@ final class ProduceInput {
 
   /** Number of bytes that were read. */
   long bytesRead() {
-    return stream == null ? 0 : stream.bytes;
+    return stream == null ? 0 : stream.count();
   }
 
   /** Names the input in messages. */
@@ -152,14 +159,17 @@ final class ProduceInput {
 
   /** What is wrong with the input and what to do, with the name of the file where it says FILE. */
   String advice(BadInputException why) {
-    boolean isNoText =
-        why.problem().equals(TextReader.NOT_TEXT)
-            && !whole
-            && !fromJson
-            && !table.isUsed()
-            && encoded == null;
-    return (file == null ? why.problem() : why.problem().replace("FILE", name()))
-        + (isNoText ? "; or send it as one record with --whole" : "");
+    if (!why.problem().equals(TextReader.NOT_TEXT)) {
+      return file == null ? why.problem() : why.problem().replace("FILE", name());
+    }
+    boolean isLines = !whole && !fromJson && !table.isUsed() && !usesFields() && encoded == null;
+    return ("it is not text in " + encoding + "; name the encoding of " + name())
+        + ", such as --encoding windows-1252, or unpack or convert it first"
+        + (isLines ? "; or send it as one record with --whole" : "");
+  }
+
+  private boolean usesFields() {
+    return keyField != null || timestampField != null;
   }
 
   /** Tells a person at a terminal what becomes of the input. */
@@ -188,8 +198,28 @@ final class ProduceInput {
     if (keySeparator != null && keySeparator.isEmpty()) {
       throw CliException.usage("--key-separator is empty");
     }
-    if (keepPartitions && !fromJson) {
-      throw CliException.usage("--keep-partitions is for --from-json");
+    if (keepPartitions && !fromJson && !table.isUsed()) {
+      throw CliException.usage("--keep-partitions is for --from-json and --from-csv");
+    }
+    if (usesFields() && (fromJson || table.isUsed() || keySeparator != null)) {
+      throw CliException.usage(
+          table.isUsed()
+              ? "--from-csv has --key-column and --timestamp-column; fields are for JSON lines"
+              : "--key-field and --timestamp-field are for lines that are JSON values; leave out --from-json and --key-separator");
+    }
+    if (tombstone != null && keySeparator == null) {
+      throw CliException.usage("--tombstone needs --key-separator");
+    }
+    if (encodingName != null && whole && !isEncoded) {
+      throw CliException.usage("--whole sends the bytes as they are; leave out --encoding");
+    }
+    try {
+      encoding = encodingName == null ? encoding : Charset.forName(encodingName);
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage(
+          "--encoding: '"
+              + encodingName
+              + "' is unknown; use a name such as windows-1252, ISO-8859-1 or Shift_JIS");
     }
     if (recordId != null && recordId.isEmpty()) {
       throw CliException.usage("--record-id is empty");
@@ -202,10 +232,12 @@ final class ProduceInput {
   }
 
   /** Whether the input is a file, to which more may be written later; a pipe ends only once. */
-  boolean isFile(Console console) {
-    return file == null
-        ? console.in() instanceof FileInputStream && Files.isRegularFile(STANDARD_INPUT)
-        : Files.isRegularFile(file);
+  boolean isFile() {
+    return stream != null && stream.isFile();
+  }
+
+  boolean isStandardInput() {
+    return file == null;
   }
 
   /** Whether a person types the records. */
@@ -218,24 +250,44 @@ final class ProduceInput {
    *
    * @throws IOException if there is nothing that can be read
    */
-  InputStream open(Console console) throws IOException {
-    stream = new Counted(file == null ? console.in() : Files.newInputStream(file));
+  InputBytes open(Console console) throws IOException {
+    stream = InputBytes.open(file, console);
     return stream;
   }
 
-  /** The records of an input. The brokers encode them, if the options ask for that. */
+  /** Begins a pass over the input. The brokers encode its records, if the options ask for that. */
   RecordInput records(
-      InputStream bytes, Console console, SchemaClient schemas, List<EncodeRequest> requests) {
+      InputStream bytes,
+      Consumer<String> notes,
+      SchemaClient schemas,
+      List<EncodeRequest> requests) {
+    givenIds = 0;
+    moved = 0;
     if (requests.isEmpty()) {
-      return parse(bytes, Map.of(), console);
+      return parse(bytes, Map.of(), notes);
+    }
+    if (encoded != null) {
+      encoded.close();
     }
     encoded =
-        new EncodedInput(types -> parse(bytes, types, console), schemas, requests, this::withKey);
+        new EncodedInput(types -> parse(bytes, types, notes), schemas, requests, this::withKey);
     return encoded;
   }
 
-  private RecordInput parse(InputStream bytes, Map<String, InputSchema> schemas, Console console) {
-    TextReader text = new TextReader(bytes);
+  private RecordInput parse(
+      InputStream bytes, Map<String, InputSchema> schemas, Consumer<String> notes) {
+    RecordInput records = split(bytes, schemas, notes);
+    if (!usesFields()) {
+      return records;
+    }
+    return new JsonFields(
+        records,
+        new JsonFields.Wanted(keyField, timestampField, key != null, schemas.containsKey("key")));
+  }
+
+  private RecordInput split(
+      InputStream bytes, Map<String, InputSchema> schemas, Consumer<String> notes) {
+    TextReader text = new TextReader(bytes, encoding);
     InputSchema values = schemas.get("value");
     if (whole) {
       return new WholeInput(values == null ? bytes : text.asUtf8());
@@ -244,13 +296,15 @@ final class ProduceInput {
       return new JsonRecords(text).withDocuments(schemas.keySet());
     }
     if (table.isUsed()) {
-      return table.open(text, schemas, console::say);
+      return table.open(text, schemas, notes);
     }
     if (values != null && keySeparator == null) {
-      return new JsonDocuments(text.asUtf8(), values, console::say);
+      return new JsonDocuments(text.asUtf8(), values, notes);
     }
     String separator = keySeparator == null ? null : unescaped(keySeparator);
-    return new TextRecords(new LineReader(text.asUtf8()), separator, values != null, console::say);
+    boolean isJson = values != null || usesFields();
+    return new TextRecords(new LineReader(text.asUtf8()), separator, isJson, notes)
+        .withTombstone(tombstone);
   }
 
   /** Closes what {@link #open} and {@link #records} opened. */
@@ -278,7 +332,7 @@ final class ProduceInput {
    * @param partitions number of them in the topic
    * @throws BadInputException if it cannot have that
    */
-  RecordInput.Item complete(RecordInput.Item item, int partitions, Console console)
+  RecordInput.Item complete(RecordInput.Item item, int partitions, Consumer<String> notes)
       throws BadInputException {
     Record record = withKey(item).record();
     String id = record.getRecordId().isEmpty() ? recordId : null;
@@ -292,7 +346,7 @@ final class ProduceInput {
     Integer named = item.partition() == null ? partition : item.partition();
     RecordInput.Origin before = item.copiedFrom();
     if (named == null && before != null) {
-      named = copied(record, before, partitions, console);
+      named = copied(record, before, partitions, notes);
     }
     return item.with(record, named);
   }
@@ -302,7 +356,7 @@ final class ProduceInput {
    * records of a key would be elsewhere than its copied ones. Records without a key stay in order.
    */
   private @Nullable Integer copied(
-      Record record, RecordInput.Origin origin, int partitions, Console console) {
+      Record record, RecordInput.Origin origin, int partitions, Consumer<String> notes) {
     int before = origin.partition();
     if (keepPartitions || origin.partitions() == partitions) {
       return before;
@@ -311,7 +365,7 @@ final class ProduceInput {
       return Math.floorMod(before, partitions);
     }
     if (KeyHash.partition(record.getKey(), partitions) != before && moved++ == 0) {
-      console.say(
+      notes.accept(
           "warning: keys are about to go to other partitions than they had, where updates and tombstones of their old producers may miss them; to restore a backup, load it into an empty topic with as many partitions, or add --keep-partitions");
     }
     return null;

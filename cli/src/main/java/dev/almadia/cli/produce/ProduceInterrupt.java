@@ -20,13 +20,15 @@ final class ProduceInterrupt implements AutoCloseable {
   private final Console console;
   private final Producer producer;
   private final DeliveryTally tally;
+  private final Runnable sayHowToGoOn;
   private final ExitHook hook;
   private volatile boolean isExiting;
 
-  ProduceInterrupt(Console console, Producer producer, DeliveryTally tally) {
+  ProduceInterrupt(Console console, Producer producer, DeliveryTally tally, Runnable sayHowToGoOn) {
     this.console = console;
     this.producer = producer;
     this.tally = tally;
+    this.sayHowToGoOn = sayHowToGoOn;
     this.hook = new ExitHook("almadia-produce-end", this::end);
   }
 
@@ -46,6 +48,7 @@ final class ProduceInterrupt implements AutoCloseable {
             + (isAnswered && tally.all() == tally.acknowledged()
                 ? ""
                 : "; others were sent, and may be in the topic or not"));
+    sayHowToGoOn.run();
   }
 
   /** After Ctrl-C, blocks until the shutdown hook has printed its summary and ended the JVM. */

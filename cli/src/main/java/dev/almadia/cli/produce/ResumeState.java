@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.client.KeyHash;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.v1.ProducerPosition;
+import dev.almadia.v1.Record;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,11 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class ResumeState {
+  /** Changing this would make --resume skip the wrong records of an unfinished import. */
+  private static final int SPREAD_LINES = 100;
+
   private final ByteString name;
+  private final boolean spreads;
   private final long[] left;
   private final long records;
 
@@ -33,6 +38,7 @@ final class ResumeState {
    */
   ResumeState(String name, List<ProducerPosition> positions) {
     this.name = ByteString.copyFromUtf8(name);
+    this.spreads = ImportNames.isOne(name);
     this.left = positions.stream().mapToLong(ProducerPosition::getLastSequence).toArray();
     this.hashedAmong =
         (int) positions.stream().filter(position -> !position.getAddedLater()).count();
@@ -53,14 +59,24 @@ final class ResumeState {
     return leftOut;
   }
 
-  /** The partition of a record; without a key and a partition it is that of the producer's name. */
+  /**
+   * The partition of a record. Without a key and a partition it is that of the producer's name. An
+   * import goes by the record's id instead, or moves to the next partition every few lines.
+   */
   int partition(RecordInput.Item item) {
     Integer named = item.partition();
     if (named != null) {
       return named;
     }
-    ByteString key = item.record().hasKey() ? item.record().getKey() : name;
-    return KeyHash.partition(key, hashedAmong);
+    Record record = item.record();
+    if (record.hasKey()) {
+      return KeyHash.partition(record.getKey(), hashedAmong);
+    }
+    if (spreads && !record.getRecordId().isEmpty()) {
+      return KeyHash.partition(record.getRecordId(), hashedAmong);
+    }
+    long step = spreads ? item.number() / SPREAD_LINES : 0;
+    return Math.floorMod(KeyHash.partition(name, hashedAmong) + step, hashedAmong);
   }
 
   /** Whether the next record for a partition is there already; counts it. */

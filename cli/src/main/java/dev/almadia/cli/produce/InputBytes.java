@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.cli.produce;
+
+import dev.almadia.cli.common.Console;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** The bytes of a file or of standard input. It counts them, and can read a regular file twice. */
+final class InputBytes extends InputStream {
+  private static final Path STANDARD_INPUT = Path.of("/proc/self/fd/0");
+
+  private final InputStream in;
+  private final @Nullable FileChannel regular;
+  private final long start;
+  private long count;
+  private long limit = Long.MAX_VALUE;
+
+  private InputBytes(InputStream in, @Nullable FileChannel regular) throws IOException {
+    this.in = in;
+    this.regular = regular;
+    this.start = regular == null ? 0 : regular.position();
+  }
+
+  /** Opens the file, or standard input for null. */
+  static InputBytes open(@Nullable Path file, Console console) throws IOException {
+    if (file == null) {
+      return console.in() instanceof FileInputStream in && Files.isRegularFile(STANDARD_INPUT)
+          ? new InputBytes(in, in.getChannel())
+          : new InputBytes(console.in(), null);
+    }
+    if (!Files.isRegularFile(file)) {
+      return new InputBytes(Files.newInputStream(file), null);
+    }
+    FileChannel channel = FileChannel.open(file);
+    return new InputBytes(Channels.newInputStream(channel), channel);
+  }
+
+  /** Whether it is a regular file, to which more may be written later; a pipe ends only once. */
+  boolean isFile() {
+    return regular != null;
+  }
+
+  long count() {
+    return count;
+  }
+
+  /** Starts again, and ends where the first pass ended: what the file has gained is unchecked. */
+  void rewind() throws IOException {
+    if (regular == null) {
+      throw new IllegalStateException("a pipe is read only once");
+    }
+    regular.position(start);
+    limit = count;
+    count = 0;
+  }
+
+  @Override
+  public int read() throws IOException {
+    byte[] one = new byte[1];
+    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+  }
+
+  @Override
+  public int read(byte[] to, int offset, int length) throws IOException {
+    if (length == 0) {
+      return 0;
+    }
+    if (count == limit) {
+      return -1;
+    }
+    int read = in.read(to, offset, (int) Math.min(length, limit - count));
+    if (read < 0 && limit != Long.MAX_VALUE) {
+      throw new IOException("it has become shorter since it was checked");
+    }
+    count += Math.max(0, read);
+    return read;
+  }
+
+  @Override
+  public int available() throws IOException {
+    return (int) Math.min(in.available(), limit - count);
+  }
+
+  @Override
+  public void close() throws IOException {
+    in.close();
+  }
+}
