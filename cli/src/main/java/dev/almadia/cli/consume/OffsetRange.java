@@ -165,11 +165,7 @@ public record OffsetRange(Point from, @Nullable Point to) {
       return Optional.of(new Point(end().position(), 0, true));
     }
     try {
-      Instant instant =
-          text.startsWith("-")
-              ? now.minus(Units.time(text.substring(1)))
-              : TimestampParser.parse(text, ZoneOffset.UTC);
-      long ms = instant.toEpochMilli();
+      long ms = Units.moment(text, now).toEpochMilli();
       return ms < 0
           ? Optional.empty()
           : Optional.of(new Point(Position.newBuilder().setTimestampMs(ms).build(), 0));

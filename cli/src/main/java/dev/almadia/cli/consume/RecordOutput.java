@@ -6,6 +6,7 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.v1.DecodedRecord;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -103,7 +104,12 @@ final class RecordOutput {
   private void print(String topic, ReadRecord read, DecodedRecord decoded) {
     begin();
     byte[] bytes = form.format(topic, read, decoded);
-    console.out().write(bytes, 0, bytes.length);
+    if (console.outIsTerminal()) {
+      String text = new String(bytes, StandardCharsets.UTF_8);
+      console.out().print(console.escaped(text.replace("\r\n", "\n")));
+    } else {
+      console.out().write(bytes, 0, bytes.length);
+    }
   }
 
   private void noteFailure(ReadRecord read, DecodedRecord decoded) {

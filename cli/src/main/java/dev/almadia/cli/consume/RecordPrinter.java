@@ -14,6 +14,7 @@ import dev.almadia.client.KeyHash;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.Terminal;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import java.nio.charset.StandardCharsets;
@@ -123,7 +124,10 @@ final class RecordPrinter {
     notePlacement(plain, lookup, topic, read);
     boolean isPlain = !decoded.hasKey() && !decoded.hasValue();
     Supplier<String> line =
-        () -> isPlain ? Json.compact(plain) : DecodedJson.line(plain, read.record(), decoded);
+        () ->
+            isPlain
+                ? Json.compact(plain)
+                : Terminal.escapeLines(DecodedJson.line(plain, read.record(), decoded));
     Supplier<Optional<JsonElement>> tree =
         () ->
             Optional.ofNullable(isPlain ? plain : RecordJson.strict(line.get()))

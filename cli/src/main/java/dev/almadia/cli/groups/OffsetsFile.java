@@ -2,13 +2,10 @@
 package dev.almadia.cli.groups;
 
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Errors;
+import dev.almadia.codec.text.SmallFiles;
 import dev.almadia.v1.PartitionOffset;
 import dev.almadia.v1.TopicPartition;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,7 +20,6 @@ import java.util.stream.Collectors;
  * commas as Kafka's tool writes them, or by spaces as rpk reads them.
  */
 final class OffsetsFile {
-  private static final int BYTES_MAX = 32 << 20;
   private static final String SEPARATOR = "(?:\\h*+,\\h*+|\\h++)";
   private static final Pattern LINE =
       Pattern.compile(
@@ -76,14 +72,10 @@ final class OffsetsFile {
   }
 
   private static String contentOf(Path file) {
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(BYTES_MAX + 1);
-      if (bytes.length > BYTES_MAX) {
-        throw CliException.usage("'" + file + "' is larger than 32 MiB; split it");
-      }
-      return new String(bytes, StandardCharsets.UTF_8);
+    try {
+      return SmallFiles.read(file);
     } catch (IOException e) {
-      throw CliException.usage("cannot read '" + file + "': " + Errors.why(e));
+      throw CliException.usage(String.valueOf(e.getMessage()));
     }
   }
 }
