@@ -169,8 +169,13 @@ class ImportTest {
     run("produce original --from-json --keep-partitions --file " + write(String.join("\n", lines)))
         .succeeds();
     run("produce copy --from-json --file " + write(export("original"))).succeeds();
+    run("topics create table-copy --partitions 3").succeeds();
+    Path table = write(run("consume original --until-end -o csv").succeeds().out());
+    run("produce table-copy --from-csv --file " + table).succeeds();
 
-    assertThat(comparable(export("copy"))).isEqualTo(comparable(String.join("\n", lines)));
+    List<String> expected = comparable(String.join("\n", lines));
+    assertThat(comparable(export("copy"))).isEqualTo(expected);
+    assertThat(comparable(export("table-copy"))).isEqualTo(expected);
   }
 
   private static List<String> comparable(String export) {
