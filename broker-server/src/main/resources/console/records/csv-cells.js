@@ -7,7 +7,7 @@ import { columnText } from './fields.js';
 /** Spreadsheets keep 15 digits. */
 const SAFE_NUMBER = /^-?(?!(\.?\d){16})(0|[1-9]\d*)(\.\d+)?$/;
 /** Text that a spreadsheet could take for a formula, a number or a truth value, or whose own apostrophe a reader would drop. */
-const RUN_OR_CONVERTED = /^(?:[=+@＝＋－＠.'\s\p{C}\p{Nd}\p{Sc}-]|(?:true|false)$)/iu;
+const RUN_OR_CONVERTED = /^(?:[=+@＝＋－＠.('\s\p{C}\p{Nd}\p{Sc}-]|(?:true|false)$)/iu;
 const DATE_WITH_MONTH = /^(?=jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(?=.{0,40}$).*\p{Nd}/isu;
 /** A spreadsheet that splits at semicolons ignores our quotes, so a cell begins after each semicolon and line break. */
 const BEFORE_INNER_FORMULA = /[;\r\n](?! *-\d[\d.,]*[;\r\n])(?="*(?:(?![\r\n])[\s\p{C}])*[=+@＝＋－＠-])/gu;

@@ -34,7 +34,7 @@ final class RecordCsv implements RecordOutput.Form {
   /** A spreadsheet could run or convert a text that begins like this. */
   private static final Pattern NEEDS_APOSTROPHE =
       Pattern.compile(
-          "[=+@＝＋－＠.'\\p{Z}\\p{C}\\p{Nd}\\p{Sc}-]|(?:true|false)\\z"
+          "[=+@＝＋－＠.('\\p{Z}\\p{C}\\p{Nd}\\p{Sc}-]|(?:true|false)\\z"
               + "|(?=.{0,40}\\z)(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec).*\\p{Nd}",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
