@@ -166,7 +166,6 @@ final class BenchGapCommand extends ClientCommand {
           client
               .produceOnce(request(track.partition, i), attempt)
               .whenComplete((answer, error) -> {
-                inFlight.release();
                 boolean isApplied =
                     error == null
                         && answer.getResultsCount() > 0
@@ -176,6 +175,8 @@ final class BenchGapCommand extends ClientCommand {
                 } else {
                   failed.incrementAndGet();
                 }
+                // The report may follow at once, so the answer must be counted by now.
+                inFlight.release();
               });
     }
     long nowNanos = System.nanoTime();
