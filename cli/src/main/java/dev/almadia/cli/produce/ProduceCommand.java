@@ -73,6 +73,10 @@ public final class ProduceCommand extends ClientCommand {
   private static final int RATE_RECORDS_MIN = 100;
 
   private static final Duration DELIVERY_DEFAULT = Duration.ofSeconds(60);
+
+  /** A smaller file is loaded in about a second, so advice at its start would only be noise. */
+  private static final long SHORT_IMPORT_BYTES_MAX = 4 << 20;
+
   private static final String NOTHING_SENT = "nothing was sent";
   private static final int FLUSH_EVERY_RECORDS = 256;
 
@@ -186,7 +190,7 @@ public final class ProduceCommand extends ClientCommand {
       if (dryRun) {
         return reportCheck(records, count);
       }
-      boolean isLong = rate > 0 || bytes.count() > batchBytes;
+      boolean isLong = rate > 0 || bytes.count() > SHORT_IMPORT_BYTES_MAX;
       bytes.rewind();
       boolean isNamedHere = count > 1 && mayNameImport();
       if (isNamedHere) {
