@@ -87,6 +87,13 @@ final class ConfigEdit {
   /** Returns a new topic with a model's settings and labels, and this edit on top. Call it once. */
   Topic.Builder resolveLike(Admin admin, String name, Topic model) {
     Map<String, String> inherited = TopicDocument.settingsOf(model);
+    boolean addsCompaction =
+        TopicConfigs.isCompacted(settings.build())
+            || kafka.getOrDefault("cleanup.policy", "").equals("compact");
+    if (addsCompaction && !TopicConfigs.isCompacted(model.getConfig())) {
+      // The limits of a plain topic would remove the only record of a key.
+      inherited.keySet().removeIf(TopicConfigs::isRetention);
+    }
     TopicConfig config = TopicConfigs.parse(inherited);
     Topic.Builder topic =
         resolve(

@@ -160,6 +160,10 @@ class ConfirmedPlansTest {
     run("topics create other --like model -p 1 --set retention.ms=3600000").succeeds();
     assertThat(run("topics export other").out())
         .contains("partitions: 1", "retention.time: 1h", "retention.bytes: 1GiB", "a: b");
+    run("topics create table --like model --set compaction=on").succeeds();
+    assertThat(run("topics export table").out())
+        .contains("compaction")
+        .doesNotContain("2d", "1GiB");
     assertThat(run("topics list --stats --filter twin -o jsonl").out())
         .startsWith("{\"topic\":\"twin\"");
   }
