@@ -5,6 +5,8 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.schemas.Numbers;
 import dev.almadia.cli.schemas.SubjectConverter;
 import dev.almadia.v1.EncodeRequest;
+import dev.almadia.v1.SchemaCheck;
+import dev.almadia.v1.TopicConfig;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -69,6 +71,16 @@ final class EncodeOptions {
   /** Whether a later run gives each key the same bytes, and so the same partition. */
   boolean hasStableKeys() {
     return !encodesKeys || keyVersion >= 1;
+  }
+
+  /** Whether the brokers will check no part that the encoding has not. */
+  boolean checksAllSchemas(TopicConfig topic) {
+    return (encodesKeys || isOff(topic.getSchemaKey()))
+        && (encodesValues || isOff(topic.getSchemaValue()));
+  }
+
+  private static boolean isOff(SchemaCheck check) {
+    return check == SchemaCheck.SCHEMA_CHECK_UNSPECIFIED || check == SchemaCheck.SCHEMA_CHECK_OFF;
   }
 
   void check(boolean resumes) {

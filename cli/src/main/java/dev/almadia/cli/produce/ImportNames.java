@@ -6,9 +6,15 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.client.Admin;
+import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
+import dev.almadia.client.Producer;
+import dev.almadia.client.ProducerOptions;
 import dev.almadia.codec.text.ShellWords;
+import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.ProducerToDelete;
+import dev.almadia.v1.SecurityMode;
+import dev.almadia.v1.WhoAmIResponse;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -18,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The producer names that imports of files get, so that {@code --resume} can finish them. Each
- * import has a new name, so a file can be loaded twice. Names never expire, so a finished import
- * deletes its own.
+ * import has a new name, so a file can be loaded twice. The name has the file's checksum, because a
+ * resume only counts records. Names never expire, so a finished import deletes its own.
  */
 final class ImportNames {
   private static final String PREFIX = "almadia-import-";
@@ -30,17 +36,58 @@ final class ImportNames {
     return name != null && name.startsWith(PREFIX);
   }
 
-  /**
-   * A new name; null unless the caller can use and delete it. Deleting the unused name tests both
-   * rights, and that all partitions have a leader, which only a named producer needs to start.
-   */
-  static @Nullable String create(Admin admin, String topic) {
-    String name = PREFIX + HexFormat.of().toHexDigits(new SecureRandom().nextLong());
+  /** A new name; null unless the caller can open and delete it on all partitions. */
+  static @Nullable String create(AlmadiaClient client, String topic, int checksum) {
+    String name = startOf(checksum) + HexFormat.of().toHexDigits(new SecureRandom().nextLong(), 12);
     try {
-      delete(admin, topic, name);
+      if (!mayManage(client.access().whoAmI(), topic, name)) {
+        return null;
+      }
+      // This fails at once without a leader, which only a named producer needs to start.
+      delete(client.admin(), topic, name);
+      try (Producer probe =
+          client.producer(topic, ProducerOptions.defaults().withProducerId(name))) {
+        // This fails if a partition has no room for another name.
+        var _ = probe.positions();
+      } finally {
+        delete(client.admin(), topic, name);
+      }
       return name;
     } catch (AlmadiaException e) {
       return null;
+    }
+  }
+
+  private static String startOf(int checksum) {
+    return PREFIX + HexFormat.of().toHexDigits(checksum) + "-";
+  }
+
+  /** A refused call would be audited, and would keep a cluster from enforcing its security. */
+  private static boolean mayManage(WhoAmIResponse caller, String topic, String name) {
+    return caller.getMode() == SecurityMode.SECURITY_MODE_OFF
+        || caller.getBindingsList().stream()
+            .anyMatch(binding ->
+                binding.getRole() == AccessRole.ACCESS_ROLE_ADMIN
+                    || (binding.getRole() == AccessRole.ACCESS_ROLE_OWNER
+                        && covers(binding.getTopicPatternsList(), topic)
+                        && covers(binding.getProducerPatternsList(), name)));
+  }
+
+  private static boolean covers(List<String> patterns, String name) {
+    return patterns.stream()
+        .anyMatch(pattern ->
+            pattern.endsWith("*")
+                ? name.startsWith(pattern.substring(0, pattern.length() - 1))
+                : name.equals(pattern));
+  }
+
+  /** With any other input, a resume would skip records that were never stored. */
+  static void requireItsFile(String name, InputBytes input) {
+    if (!input.isFile() || !name.startsWith(startOf(input.checksum()))) {
+      throw new CliException(
+          ExitCode.PRECONDITION,
+          ("the input is not the file that import '" + name + "' began with; nothing was sent;")
+              + " give that file unchanged, with --file or <");
     }
   }
 

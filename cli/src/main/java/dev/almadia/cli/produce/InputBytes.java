@@ -9,6 +9,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** The bytes of a file or of standard input. It counts them, and can read a regular file twice. */
@@ -18,6 +19,8 @@ final class InputBytes extends InputStream {
   private final InputStream in;
   private final @Nullable FileChannel regular;
   private final long start;
+  private final CRC32C crc = new CRC32C();
+  private int firstChecksum;
   private long count;
   private long limit = Long.MAX_VALUE;
 
@@ -34,7 +37,8 @@ final class InputBytes extends InputStream {
           ? new InputBytes(in, in.getChannel())
           : new InputBytes(console.in(), null);
     }
-    if (!Files.isRegularFile(file)) {
+    // The files of /proc have no size, and change with each read.
+    if (!Files.isRegularFile(file) || Files.size(file) == 0) {
       return new InputBytes(Files.newInputStream(file), null);
     }
     FileChannel channel = FileChannel.open(file);
@@ -50,12 +54,19 @@ final class InputBytes extends InputStream {
     return count;
   }
 
+  /** The checksum of the bytes that this pass has read. */
+  int checksum() {
+    return (int) crc.getValue();
+  }
+
   /** Starts again, and ends where the first pass ended: what the file has gained is unchecked. */
   void rewind() throws IOException {
     if (regular == null) {
       throw new IllegalStateException("a pipe is read only once");
     }
     regular.position(start);
+    firstChecksum = checksum();
+    crc.reset();
     limit = count;
     count = 0;
   }
@@ -79,6 +90,10 @@ final class InputBytes extends InputStream {
       throw new IOException("it has become shorter since it was checked");
     }
     count += Math.max(0, read);
+    crc.update(to, offset, Math.max(0, read));
+    if (count == limit && checksum() != firstChecksum) {
+      throw new IOException("it has changed since it was checked, and a part of it may be stored");
+    }
     return read;
   }
 

@@ -184,18 +184,22 @@ public final class ProduceCommand extends ClientCommand {
       jobs.checkTopic(client, found);
       RecordInput records = records(bytes, client, console::say);
       if (!dryRun && !input.isFile()) {
+        checkImport(bytes);
         return load(client, records, console::say, false);
       }
       long count = checkAll(records, found);
+      checkImport(bytes);
       if (dryRun) {
         return reportCheck(records, count);
       }
       boolean isLong = rate > 0 || bytes.count() > SHORT_IMPORT_BYTES_MAX;
-      bytes.rewind();
-      boolean isNamedHere = count > 1 && mayNameImport();
+      // A file that fits into one batch is sent at once, and keeps its order.
+      boolean isNamedHere =
+          count > 1 && (isLong || bytes.count() > batchBytes) && mayNameImport(found);
       if (isNamedHere) {
-        name = ImportNames.create(client.admin(), topic);
+        name = ImportNames.create(client, topic, bytes.checksum());
       }
+      bytes.rewind();
       // The check has said all that there is to say about single lines.
       Consumer<String> silent = _ -> {};
       return load(client, records(bytes, client, silent), silent, isNamedHere && isLong);
@@ -218,8 +222,19 @@ public final class ProduceCommand extends ClientCommand {
     return resend || notIdempotent || (input.recordId() != null && name == null);
   }
 
-  private boolean mayNameImport() {
-    return name == null && !isUnnumbered() && !isOneBatch() && encoding.hasStableKeys();
+  /** A named producer ends at a record that breaks a schema, and its resume would end there too. */
+  private boolean mayNameImport(Topic found) {
+    return name == null
+        && !isUnnumbered()
+        && !isOneBatch()
+        && encoding.hasStableKeys()
+        && encoding.checksAllSchemas(found.getConfig());
+  }
+
+  private void checkImport(InputBytes bytes) {
+    if (name != null && ImportNames.isOne(name)) {
+      ImportNames.requireItsFile(name, bytes);
+    }
   }
 
   /** Whether the rest of an unfinished last line may come later. An import's file is complete. */

@@ -3,6 +3,7 @@ package dev.almadia.cli.produce;
 
 import static dev.almadia.cli.testing.Hang.HANG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
@@ -84,11 +85,42 @@ class ImportTest {
   void aFileCanBeLoadedTwiceAndSpreadsAndLeavesNoName() throws IOException {
     run("topics create twice --partitions 3").succeeds();
     Path file = write(numbers(1_000));
-    run("produce twice --file " + file).succeeds();
-    run("produce twice --file " + file).succeeds();
+    run("produce twice --batch-bytes 1KiB --file " + file).succeeds();
+    run("produce twice --batch-bytes 1KiB --file " + file).succeeds();
 
     assertThat(read("twice", "%p")).hasSize(2_000).contains("0", "1", "2");
     assertThat(run("producers list twice -o jsonl").succeeds().out()).isEmpty();
+  }
+
+  @Test
+  void aSmallFileWithoutKeysKeepsItsOrder() throws IOException {
+    run("topics create small --partitions 3").succeeds();
+    run("produce small --file " + write(numbers(150))).succeeds();
+
+    assertThat(read("small", "%v")).isEqualTo(numbers(150).lines().toList());
+  }
+
+  @Test
+  void aRecordThatBreaksTheTopicsSchemaFailsAlone() throws IOException {
+    Path schema = Files.writeString(folder.resolve("number.json"), "{\"type\":\"integer\"}");
+    run("schemas register typed-value " + schema + " --type json").succeeds();
+    run("topics create typed --partitions 3 --set schema.value=plain").succeeds();
+    Path file = write("\"text\"\n" + numbers(1_000));
+
+    assertThat(run("produce typed --batch-bytes 1KiB --file " + file).exitCode())
+        .isEqualTo(ExitCode.PARTLY_DONE);
+    assertThat(read("typed", "%v")).hasSize(1_000);
+  }
+
+  @Test
+  void aFileThatChangesAfterItsCheckFailsItsSecondPass() throws IOException {
+    try (InputBytes bytes = InputBytes.open(write("checked"), null)) {
+      bytes.readAllBytes();
+      bytes.rewind();
+      write("replaced");
+
+      assertThatThrownBy(bytes::readAllBytes).hasMessageContaining("has changed");
+    }
   }
 
   @Test
@@ -108,6 +140,11 @@ class ImportTest {
     assertThat(first[0].err().lines().toList().getLast())
         .startsWith("  almadia produce broken --rate 300 --file '" + file + "'")
         .endsWith(options);
+    run("produce broken" + options).refuses(ExitCode.PRECONDITION, "is not the file");
+    write("new first line\n" + numbers(1_000));
+    run("produce broken --file " + file + options)
+        .refuses(ExitCode.PRECONDITION, "is not the file");
+    write(numbers(1_000));
     assertThat(run("produce broken --file " + file + options).succeeds().err()).contains("skipped");
     run("produce broken --file " + file + options).refuses(ExitCode.PRECONDITION, "has finished");
     assertThat(read("broken", "%v")).hasSize(1_000).doesNotHaveDuplicates();
