@@ -62,7 +62,7 @@ public final class JsonFields implements RecordInput {
     Record.Builder completed = record.toBuilder();
     String key = wanted.key();
     if (key != null && (fields.containsKey(key) || !wanted.isKeyOptional())) {
-      Field field = required(fields, key, "; -k KEY is the key of such records");
+      Field field = required(fields, key, "; check the name, or give such lines a key with -k KEY");
       boolean isQuoted = wanted.isKeyJson() && field.type() == JsonToken.STRING;
       completed.setKey(
           ByteString.copyFromUtf8(
