@@ -31,7 +31,9 @@ public enum Feature {
    * RedriveDeadLetters can republish, name its consumer group and only validate, and Redrive probes
    * its jobs first. The previous release would ignore the options, and redrive.
    */
-  REDRIVE_OPTIONS("redrive-options", 6);
+  REDRIVE_OPTIONS("redrive-options", 6),
+  /** A filter can search. The previous release would ignore those conditions. */
+  SEARCH("search", 6);
 
   private final String apiName;
   private final int level;
