@@ -76,8 +76,11 @@ public final class FakeCluster implements AutoCloseable {
   private final Socket portHolder = new Socket();
 
   public FakeCluster() throws IOException {
+    // The holder binds first, because a stopped server's socket can still listen for a moment.
+    portHolder.setReuseAddress(true);
+    portHolder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     server =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+        NettyServerBuilder.forAddress(portHolder.getLocalSocketAddress())
             .addService(new Topics())
             .addService(new Access())
             .addService(new Queues())
@@ -97,8 +100,6 @@ public final class FakeCluster implements AutoCloseable {
   /** Refuses connections from now on. The port stays bound, so that no other test answers there. */
   public void stop() throws IOException {
     shutDown();
-    portHolder.setReuseAddress(true);
-    portHolder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
   }
 
   @Override

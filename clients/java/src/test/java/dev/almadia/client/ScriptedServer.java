@@ -44,8 +44,11 @@ final class ScriptedServer implements AutoCloseable {
   }
 
   ScriptedServer(int callsPerConnection, BindableService... services) throws IOException {
+    // The holder binds first, because a stopped server's socket can still listen for a moment.
+    portHolder.setReuseAddress(true);
+    portHolder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+        NettyServerBuilder.forAddress(portHolder.getLocalSocketAddress())
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .maxConcurrentCallsPerConnection(callsPerConnection)
             .permitKeepAliveWithoutCalls(true)
@@ -134,8 +137,6 @@ final class ScriptedServer implements AutoCloseable {
   /** Breaks all connections. The port stays bound, so that no other test's server answers there. */
   void stop() throws IOException {
     shutDown();
-    portHolder.setReuseAddress(true);
-    portHolder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
   }
 
   private void shutDown() {
