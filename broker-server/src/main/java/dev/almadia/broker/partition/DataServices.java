@@ -33,6 +33,7 @@ import dev.almadia.broker.partition.read.OffsetLookup;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
 import dev.almadia.broker.partition.read.ResolveOffsetsHandler;
+import dev.almadia.broker.partition.read.SearchDecoders;
 import dev.almadia.broker.partition.read.SharedPollHandler;
 import dev.almadia.broker.partition.read.SharedPolls;
 import dev.almadia.broker.partition.read.SubscribeHandler;
@@ -90,7 +91,8 @@ public final class DataServices implements AutoCloseable {
       LocalPartitions partitions,
       DataLimits limits,
       SharedPolls.Limits pollLimits,
-      Checks checks) {
+      Checks checks,
+      SearchDecoders decoders) {
     this.broker = leaders.broker();
     this.limits = limits;
     TopicLookup topics = new TopicLookup(broker);
@@ -122,7 +124,8 @@ public final class DataServices implements AutoCloseable {
             lookup,
             resolver,
             new LeaderEndOffsets(broker, resolver),
-            pollLimits);
+            pollLimits,
+            decoders);
     fetches = new FetchHandler(reads);
     subscriptions = new SubscribeHandler(reads);
     offsetLookup = new PositionLookup(leaders, topics, lookup);

@@ -12,6 +12,9 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.metadata.core.topics.RedriveGroups;
+import dev.almadia.broker.partition.core.record.RecordFilter;
+import dev.almadia.broker.partition.core.search.Search;
+import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.Leaders;
@@ -20,6 +23,7 @@ import dev.almadia.broker.transport.core.Hop;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.PageBytes;
+import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
@@ -108,11 +112,20 @@ final class LetterHandler {
   CompletableFuture<ListDeadLettersResponse> list(
       ListDeadLettersRequest request, CallContext call) {
     PageBytes.checkSize(request.getPageSize());
+    RecordFilter.check(request.getFilter()).require();
+    var wanted = LetterStore.Wanted.of(request.getFilter(), call);
     var method = QueueServiceGrpc.getListDeadLettersMethod();
     return find(request.getGroup(), call, method)
         .thenCompose(group -> {
           if (QueueImage.keepsDead(group.getConfig())) {
-            return kept.list(group, request.getPageToken(), sizeOf(request), call);
+            return wanted.isAll()
+                ? kept.list(group, request.getPageToken(), sizeOf(request), call)
+                : kept.list(
+                        group,
+                        request.getPageToken(),
+                        Math.min(PAGE_DEFAULT, sizeOf(request)),
+                        call)
+                    .thenCompose(page -> matching(page, wanted));
           }
           String topic = group.getConfig().getDeadLetterTopic();
           if (topic.isEmpty()) {
@@ -121,7 +134,7 @@ final class LetterHandler {
           return parts
               .store
               .open(request.getGroup(), topic)
-              .thenCompose(log -> list(log, request))
+              .thenCompose(log -> list(log, request, wanted))
               // Checks again, because the caller's permission may have been revoked meanwhile.
               .thenApply(page -> {
                 requireRead(topic, call, method);
@@ -135,8 +148,34 @@ final class LetterHandler {
   }
 
   private CompletableFuture<ListDeadLettersResponse> list(
-      LetterStore.Log log, ListDeadLettersRequest request) {
-    return parts.store.cursors(log).thenCompose(all -> new Page(log, all, request).fill());
+      LetterStore.Log log, ListDeadLettersRequest request, LetterStore.Wanted wanted) {
+    return parts.store.cursors(log).thenCompose(all -> new Page(log, all, request, wanted).fill());
+  }
+
+  /** Reduces a page of kept jobs to those that a client wants. */
+  private CompletableFuture<ListDeadLettersResponse> matching(
+      ListDeadLettersResponse jobs, LetterStore.Wanted wanted) {
+    ListDeadLettersResponse.Builder page = jobs.toBuilder().clearDeadLetters();
+    return Async.inTurn(
+            broker,
+            jobs.getDeadLettersList(),
+            job ->
+                parts
+                    .store
+                    .find(job, wanted)
+                    .thenApply(found -> {
+                      page.addAllDeadLetters(found.letters());
+                      count(page, found, wanted);
+                      return Ok.OK;
+                    }))
+        .thenApply(done -> page.build());
+  }
+
+  private static void count(
+      ListDeadLettersResponse.Builder page, LetterStore.Stretch read, LetterStore.Wanted wanted) {
+    if (Search.isSearch(wanted.filter())) {
+      page.setSearch(Search.add(page.getSearch(), read.search()));
+    }
   }
 
   /** One page of the list. One step at a time. */
@@ -144,29 +183,46 @@ final class LetterHandler {
     private final LetterStore.Log log;
     private final List<RedriveCursor> cursors;
     private final LetterWalk walk;
+    private final LetterStore.Wanted wanted;
     private final int size;
     private final ListDeadLettersResponse.Builder page = ListDeadLettersResponse.newBuilder();
     private int reads;
     private long bytes;
 
-    Page(LetterStore.Log log, List<RedriveCursor> cursors, ListDeadLettersRequest request) {
+    Page(
+        LetterStore.Log log,
+        List<RedriveCursor> cursors,
+        ListDeadLettersRequest request,
+        LetterStore.Wanted wanted) {
       this.log = log;
+      this.wanted = wanted;
       this.cursors = cursors;
       this.walk = new LetterWalk(log, request.getPageToken(), false);
       this.size = sizeOf(request);
     }
 
     CompletableFuture<ListDeadLettersResponse> fill() {
-      if (!walk.maybeFindOpen(cursors) || reads++ == PAGE_READS) {
+      long searchBytesMax =
+          Math.min(Scan.FILTERED_BYTES_MAX, QuotaGate.readBytesMax(wanted.call().context()));
+      if (!walk.maybeFindOpen(cursors)
+          || reads++ == PAGE_READS
+          || page.getSearch().getBytes() >= searchBytesMax) {
         return finish();
       }
       RedriveCursor cursor = cursors.get(walk.partition());
       // One more letter shows whether another page follows.
-      int wanted = size - page.getDeadLettersCount() + 1;
+      int lettersMax = size - page.getDeadLettersCount() + 1;
       return parts
           .store
-          .read(log, walk.partition(), walk.offset(), walk.end(), Math.max(PAGE_DEFAULT, wanted))
+          .read(
+              log,
+              walk.partition(),
+              walk.offset(),
+              walk.end(),
+              Math.max(PAGE_DEFAULT, lettersMax),
+              wanted)
           .thenCompose(stretch -> {
+            count(page, stretch, wanted);
             for (DeadLetter letter : stretch.letters()) {
               if (cursor.isDone(letter.getId().getOffset())) {
                 continue;

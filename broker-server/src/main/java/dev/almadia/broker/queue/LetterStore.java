@@ -17,6 +17,7 @@ import dev.almadia.broker.metadata.core.features.Feature;
 import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.partition.core.record.DataLosses;
+import dev.almadia.broker.partition.core.search.TextSearch;
 import dev.almadia.broker.partition.read.FetchHandler;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.PositionLookup;
@@ -35,10 +36,12 @@ import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.Failure;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
+import dev.almadia.v1.SearchReport;
 import dev.almadia.v1.StoredBatch;
 import io.grpc.Context;
 import java.util.ArrayList;
@@ -105,7 +108,31 @@ final class LetterStore {
    * @param copies the originals that fitted into their letters, by the letters' offsets
    */
   record Stretch(
-      long from, long to, List<DeadLetter> letters, Map<Long, Record> copies, long bytes) {}
+      long from,
+      long to,
+      List<DeadLetter> letters,
+      Map<Long, Record> copies,
+      long bytes,
+      SearchReport search) {}
+
+  /**
+   * A client's filter.
+   *
+   * @param call has the client's rights to schemas, and its quota
+   */
+  record Wanted(Filter filter, CallContext call) {
+    static final Wanted ALL = new Wanted(Filter.getDefaultInstance(), CALL);
+
+    static Wanted of(Filter filter, CallContext client) {
+      return filter.getSerializedSize() == 0
+          ? ALL
+          : new Wanted(filter, CallContext.detached(client.caller(), client.context()));
+    }
+
+    boolean isAll() {
+      return equals(ALL);
+    }
+  }
 
   private final BrokerContext broker;
   private final PositionLookup positions;
@@ -235,13 +262,20 @@ final class LetterStore {
 
   /** Reads at least one offset, and at most about a megabyte. */
   CompletableFuture<Stretch> read(Log log, int partition, long from, long to, int lettersMax) {
+    return read(log, partition, from, to, lettersMax, Wanted.ALL);
+  }
+
+  /** As the other read, but only the letters that a client wants. */
+  CompletableFuture<Stretch> read(
+      Log log, int partition, long from, long to, int lettersMax, Wanted wanted) {
     FetchRequest.Builder request =
         FetchRequest.newBuilder()
             .setTopic(log.topic.name())
             .setPartition(partition)
             .setPosition(Position.newBuilder().setOffset(from))
             .setEndOffset(Math.min(to, from + SPAN_MAX))
-            .setMaxRecords(lettersMax);
+            .setMaxRecords(lettersMax)
+            .setFilter(wanted.filter());
     request
         .getFilterBuilder()
         .addHeaders(
@@ -249,20 +283,64 @@ final class LetterStore {
                 .setKey(LetterHeaders.GROUP)
                 .setValue(ByteString.copyFromUtf8(log.group)));
     return fetches
-        .fetch(request.build(), CALL.about(log.topic.topicId()))
+        .fetch(request.build(), wanted.call().about(log.topic.topicId()))
         .thenCompose(fetched ->
             broker
                 .readPool()
                 .supply(() -> parse(log, request, fetched.response()))
                 .whenComplete(Cleanup.of((parsed, thrown) -> fetched.buffers().release())))
-        .exceptionallyCompose(thrown -> {
-          // Retention has moved since the log was opened, or letters were given up.
-          DataLoss loss = DataLosses.of(Async.errorOf(thrown), partition, to);
-          return loss == null
-              ? CompletableFuture.failedFuture(thrown)
-              : CompletableFuture.completedFuture(
-                  new Stretch(from, loss.getNextOffset(), List.of(), Map.of(), 0));
-        });
+        .exceptionallyCompose(thrown -> pastLoss(thrown, partition, from, to));
+  }
+
+  /**
+   * Tests the original of a kept job, which has no copy. Its reason counts as a part of it.
+   *
+   * @return the job with its previews if it matches, and otherwise no letter
+   */
+  CompletableFuture<Stretch> find(DeadLetter job, Wanted wanted) {
+    long offset = job.getOffset();
+    FetchRequest.Builder request =
+        FetchRequest.newBuilder()
+            .setTopic(job.getTopic())
+            .setPartition(job.getPartition())
+            .setPosition(Position.newBuilder().setOffset(offset))
+            .setEndOffset(offset + 1)
+            .setFilter(wanted.filter());
+    if (new TextSearch(wanted.filter().getText()).isIn(job.getReason())) {
+      request.getFilterBuilder().clearText();
+    }
+    return fetches
+        .fetch(request.build(), wanted.call())
+        .thenApply(fetched -> {
+          try {
+            List<DeadLetter> found =
+                fetched.response().getBatchesList().stream()
+                    .flatMap(bytes -> batchOf(bytes).getRecords().getRecordsList().stream())
+                    .map(record -> withPreviews(job.toBuilder(), record).build())
+                    .toList();
+            return new Stretch(
+                offset, offset + 1, found, Map.of(), 0, fetched.response().getSearch());
+          } finally {
+            fetched.buffers().release();
+          }
+        })
+        .exceptionallyCompose(thrown -> pastLoss(thrown, job.getPartition(), offset, offset + 1));
+  }
+
+  /** Retention has moved since the letters were listed, or some were given up. */
+  private static CompletableFuture<Stretch> pastLoss(
+      Throwable thrown, int partition, long from, long to) {
+    DataLoss loss = DataLosses.of(Async.errorOf(thrown), partition, to);
+    return loss == null
+        ? CompletableFuture.failedFuture(thrown)
+        : CompletableFuture.completedFuture(
+            new Stretch(
+                from,
+                loss.getNextOffset(),
+                List.of(),
+                Map.of(),
+                0,
+                SearchReport.getDefaultInstance()));
   }
 
   private static Stretch parse(Log log, FetchRequest.Builder asked, OpaqueFetchResponse response) {
@@ -294,7 +372,8 @@ final class LetterStore {
         }
       }
     }
-    return new Stretch(from, to, letters, copies, response.getSerializedSize());
+    return new Stretch(
+        from, to, letters, copies, response.getSerializedSize(), response.getSearch());
   }
 
   private static StoredBatch batchOf(ByteString bytes) {
@@ -306,13 +385,17 @@ final class LetterStore {
   }
 
   private static DeadLetter.Builder describe(Record record, LetterHeaders headers) {
-    DeadLetter.Builder letter =
+    return withPreviews(
         DeadLetter.newBuilder()
             .setTopic(shortened(headers.source().getTopic()))
             .setPartition(headers.source().getPartition())
             .setOffset(headers.sourceOffset())
             .setDeliveryCount(headers.deliveries())
-            .setReason(shortened(headers.reason()));
+            .setReason(shortened(headers.reason())),
+        record);
+  }
+
+  private static DeadLetter.Builder withPreviews(DeadLetter.Builder letter, Record record) {
     if (record.hasKey()) {
       letter.setKey(preview(record.getKey()));
     }

@@ -4,6 +4,7 @@ package dev.almadia.broker.schema;
 import dev.almadia.broker.config.Bound;
 import dev.almadia.broker.config.CacheSize;
 import dev.almadia.broker.partition.produce.SchemaChecks;
+import dev.almadia.broker.partition.read.SearchDecoders;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.core.ParsedSchemas;
 import dev.almadia.broker.transport.grpc.Answers;
@@ -37,6 +38,11 @@ public final class SchemaServices implements AutoCloseable {
   /** The checks of topics, for the produce paths. */
   public SchemaChecks newChecks() {
     return new TopicChecks(broker, log, cache, turns);
+  }
+
+  /** The decoders, for the read paths. */
+  public SearchDecoders newDecoders() {
+    return new TopicDecoders(broker, log, cache);
   }
 
   public ServerServiceDefinition forClients() {

@@ -106,7 +106,13 @@ public final class BrokerServices implements AutoCloseable {
     kafkaTransactions = decisions.kafka();
     var checks = new DataServices.Checks(decisions.calls(), kafkaTransactions, schemas.newChecks());
     data =
-        new DataServices(leaders, running.partitions(), limits, running.sharedPollLimits(), checks);
+        new DataServices(
+            leaders,
+            running.partitions(),
+            limits,
+            running.sharedPollLimits(),
+            checks,
+            schemas.newDecoders());
     var groupParts =
         new GroupServices.Parts(
             running.coordinatorMachines(), coordinators, data.offsetLookup(), kafkaTransactions);

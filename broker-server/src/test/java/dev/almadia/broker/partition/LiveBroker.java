@@ -59,6 +59,7 @@ import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.SegmentFiles;
 import dev.almadia.storage.StoreOptions;
 import dev.almadia.v1.ConsumeRequest;
+import dev.almadia.v1.DecodedRecord;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
@@ -189,7 +190,15 @@ final class LiveBroker implements BrokerContext {
             (_, _) -> Async.refused(TransactionErrors.unknownLog()),
             (_, _, _) -> Async.refused(TransactionErrors.unknownLog()),
             (_, _, _, _) -> Async.refused(Errors.internal(0)));
-    services = new DataServices(reach, partitions, limits, SharedPolls.Limits.DEFAULT, refusing);
+    services =
+        new DataServices(
+            reach,
+            partitions,
+            limits,
+            SharedPolls.Limits.DEFAULT,
+            refusing,
+            (_, _, _) ->
+                CompletableFuture.completedFuture(_ -> DecodedRecord.getDefaultInstance()));
     var work =
         new SegmentWork(
             reach,

@@ -7,6 +7,7 @@ import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.broker.partition.read.ReadTurns;
@@ -226,9 +227,15 @@ final class RecordSender {
         && membership.hasLease();
   }
 
-  /** Half of the buffer must be free; otherwise reads would often not fit and be wasted. */
+  /**
+   * Half of the buffer must be free; otherwise reads would often not fit and be wasted. A search
+   * uses its quota even if it finds nothing to send.
+   */
   private boolean mayRead() {
-    return mayDeliver() && memory.mayRead() && bufferedBytes < ReadTurns.BUFFER_BYTES_MAX / 2;
+    return mayDeliver()
+        && memory.mayRead()
+        && bufferedBytes < ReadTurns.BUFFER_BYTES_MAX / 2
+        && (!Search.isSearch(options.getFilter()) || hasQuota.getAsBoolean());
   }
 
   private void read(OwnedPartition partition) {

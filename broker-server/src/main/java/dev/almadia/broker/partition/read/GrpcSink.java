@@ -8,8 +8,10 @@ import dev.almadia.broker.partition.core.record.ReadableBatch;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.log.Conversions;
 import dev.almadia.broker.partition.log.Scan;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +19,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param codecs the codecs that the reader accepts; other batches are inflated
  * @param filter selects records; null for all
+ * @param search takes the filter's place, for one scan
  */
-record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter filter)
+record GrpcSink(
+    Conversions conversions,
+    CodecSet codecs,
+    @Nullable RecordFilter filter,
+    @Nullable Search search)
     implements Scan.Sink {
+  GrpcSink searching(Search next) {
+    return new GrpcSink(conversions, codecs, null, next);
+  }
+
   @Override
   public boolean filters() {
-    return filter != null;
+    return filter != null || search != null;
   }
 
   @Override
@@ -35,8 +46,16 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
     if (scan.maybeHide(batch)) {
       return;
     }
-    if (filter != null) {
-      addMatching(batch, filter, scan);
+    if (search != null) {
+      addMatching(
+          batch,
+          scan,
+          (plain, range) -> RecordFilter.pick(plain, range, search, Scan.FILTERED_BYTES_MAX));
+      if (search.bytes() >= Math.min(scan.range().bytesMax(), Scan.FILTERED_BYTES_MAX)) {
+        scan.stop();
+      }
+    } else if (filter != null) {
+      addMatching(batch, scan, (plain, range) -> filter.pick(plain.records(), range));
     } else if (!scan.fits(batch.bytes().size())) {
       scan.stop();
     } else if (batch.stored().form() == RecordForm.KAFKA) {
@@ -83,12 +102,15 @@ record GrpcSink(Conversions conversions, CodecSet codecs, @Nullable RecordFilter
   }
 
   /** Inflates and filters one batch. If all its records match, it is sent as stored. */
-  private void addMatching(ReadableBatch batch, RecordFilter filter, Scan scan) {
+  private void addMatching(
+      ReadableBatch batch,
+      Scan scan,
+      BiFunction<StoredBatches.Stored, RecordFilter.Range, RecordFilter.Passed> picker) {
     StoredBatches.Stored stored = batch.stored();
     StoredBatches.Stored plain = conversions.toPlain(stored);
     RecordFilter.Passed passed =
-        filter.pick(
-            plain.records(),
+        picker.apply(
+            plain,
             new RecordFilter.Range(
                 stored.recordsBefore(scan.nextOffset()),
                 stored.recordsBefore(scan.range().endOffset()),

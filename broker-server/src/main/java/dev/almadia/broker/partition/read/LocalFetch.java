@@ -7,6 +7,7 @@ import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.partition.core.record.DataLosses;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.core.segment.SegmentList;
 import dev.almadia.broker.partition.log.Partition;
 import dev.almadia.broker.partition.log.Scan;
@@ -18,6 +19,7 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.EmptyReason;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.SearchReport;
 import io.grpc.Deadline;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -34,6 +36,7 @@ final class LocalFetch {
   private final BrokerContext broker;
   private final Partition partition;
   private final ReadPool filterLane;
+  private final SearchDecoders decoders;
   private final FetchRequest spec;
   private final PartitionReader.Read read;
   private final Deadline waitUntil;
@@ -48,6 +51,8 @@ final class LocalFetch {
   /** Bytes of plain records that the filter has scanned in this attempt. */
   private long filteredBytes;
 
+  private SearchReport searched = SearchReport.getDefaultInstance();
+
   LocalFetch(
       PartitionReads reads,
       long raftGroupId,
@@ -57,6 +62,7 @@ final class LocalFetch {
     this.broker = reads.leaders().broker();
     this.partition = reads.partitions().get(raftGroupId);
     this.filterLane = reads.partitions().filterLane();
+    this.decoders = reads.decoders();
     this.spec = read.spec();
     this.read = read;
     this.waitUntil = waitUntil;
@@ -140,6 +146,14 @@ final class LocalFetch {
 
   private void read(GroupView view) {
     Scan.Range range = read.range(view.groupId(), offset).until(partition.stableEnd(view));
+    if (Search.isSearch(spec.getFilter())) {
+      Async.whenDone(
+          decoders.open(read.topic(), spec.getFilter(), read.call()),
+          decoder ->
+              run(filterLane, () -> search(view, range, new Search(spec.getFilter(), decoder))),
+          this::fail);
+      return;
+    }
     if (read.sink().filters()) {
       run(filterLane, () -> scan(view, range));
       return;
@@ -152,9 +166,19 @@ final class LocalFetch {
     }
   }
 
-  /** Without a record the wait goes on, until the filter's limit makes the caller queue again. */
+  /** A search answers after each scan, so that its reader sees progress and pays for the work. */
+  private void search(GroupView view, Scan.Range range, Search search) {
+    Scan scan = partition.scanPooled(view, range, read.sink().searching(search));
+    searched = search.report();
+    answer(view, scan);
+  }
+
   private void scan(GroupView view, Scan.Range range) {
-    Scan scan = partition.scanPooled(view, range, read.sink());
+    answer(view, partition.scanPooled(view, range, read.sink()));
+  }
+
+  /** Without a record the wait goes on, until the filter's limit makes the caller queue again. */
+  private void answer(GroupView view, Scan scan) {
     if (!scan.batches().isEmpty()) {
       complete(view, scan);
       return;
@@ -169,7 +193,7 @@ final class LocalFetch {
       return;
     }
     advance(view, scan);
-    if (filteredBytes >= Scan.FILTERED_BYTES_MAX) {
+    if (filteredBytes >= Scan.FILTERED_BYTES_MAX || searched.getRecords() > 0) {
       done.complete(empty(view, EmptyReason.EMPTY_REASON_FILTERED));
     } else if (!read.sink().filters()
         && offset >= partition.stableEnd(view)
@@ -252,7 +276,11 @@ final class LocalFetch {
   }
 
   private OpaqueFetchResponse.Builder response(GroupView view, SegmentList list) {
-    return OpaqueFetchResponse.newBuilder()
+    OpaqueFetchResponse.Builder response = OpaqueFetchResponse.newBuilder();
+    if (Search.isSearch(spec.getFilter())) {
+      response.setSearch(searched);
+    }
+    return response
         .setHighWatermark(list.highWatermark(partition.stableEnd(view)))
         .setLogStartOffset(view.logStartOffset())
         .setCompactedBefore(list.compactedBefore())

@@ -5,9 +5,12 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.metadata.core.features.Feature;
+import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
@@ -19,6 +22,7 @@ import dev.almadia.broker.routing.ReadPool;
 import dev.almadia.broker.routing.RetryBudget;
 import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.routing.core.Route;
+import dev.almadia.broker.security.quota.Quotas;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
@@ -99,7 +103,8 @@ public final class PartitionReader {
         new GrpcSink(
             reads.conversions(),
             CodecSet.of(spec.getAcceptCodecsValueList()),
-            RecordFilter.of(spec.getFilter()));
+            RecordFilter.of(spec.getFilter()),
+            null);
     this.cursor = cursor;
     this.position = spec.getPosition();
   }
@@ -150,10 +155,26 @@ public final class PartitionReader {
     Read read = new Read(knownTopic, limits, call);
     return read.start()
         .thenApply(response -> {
+          if (Search.isSearch(spec.getFilter())) {
+            settleSearch(response, call);
+          }
           checkFits(response, call.clientBytesMax());
           seek(response.getNextOffset());
           return new Fetched(response, read.buffers);
         });
+  }
+
+  /** Refuses the answer of a leader that cannot search, and charges the bytes that are not sent. */
+  private void settleSearch(OpaqueFetchResponse response, CallContext call) {
+    if (!response.hasSearch()) {
+      Features.check(Feature.SEARCH, broker.image()).require();
+      // That leader has been upgraded since.
+      throw new BrokerException(Errors.noLeader(spec.getTopic(), spec.getPartition()));
+    }
+    Quotas.Usage usage = QuotaGate.usageOf(call.context());
+    if (usage != null) {
+      usage.out.charge(Math.max(0, response.getSearch().getBytes() - response.getSerializedSize()));
+    }
   }
 
   /**
@@ -384,6 +405,10 @@ public final class PartitionReader {
 
     ReadPool pool() {
       return broker.readPool().of(call.caller());
+    }
+
+    CallContext call() {
+      return call;
     }
 
     Context context() {

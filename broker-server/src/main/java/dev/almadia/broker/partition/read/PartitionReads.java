@@ -15,4 +15,5 @@ public record PartitionReads(
     OffsetLookup lookup,
     ResolveOffsetsHandler offsets,
     LeaderEndOffsets leaderEnds,
-    SharedPolls.Limits sharedPollLimits) {}
+    SharedPolls.Limits sharedPollLimits,
+    SearchDecoders decoders) {}

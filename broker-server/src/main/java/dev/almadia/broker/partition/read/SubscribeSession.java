@@ -5,6 +5,7 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
@@ -21,6 +22,7 @@ import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.GoingAway;
 import dev.almadia.v1.ResolvedOffset;
+import dev.almadia.v1.SearchReport;
 import dev.almadia.v1.SubscribeProgress;
 import dev.almadia.v1.SubscribeRequest;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -28,6 +30,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One Subscribe stream, with a {@link PartitionPoller} per partition. A partition polls again only
@@ -252,6 +256,9 @@ final class SubscribeSession {
     private boolean owesProgress; // the client has not heard of a growth
     private long sentNanos; // time of the last records or progress message
 
+    /** What a search has done since the last message; null if there is nothing to tell. */
+    private @Nullable SearchReport searched;
+
     /** The unsent response while the partition is in the send queue; empty otherwise. */
     private PartitionReader.Fetched buffered = PartitionReader.Fetched.NONE;
 
@@ -346,12 +353,18 @@ final class SubscribeSession {
       highWatermark = Math.max(highWatermark, response.getHighWatermark());
       nextOffset = response.getNextOffset();
       servedBy = response.getServedBy();
+      if (response.hasSearch()) {
+        searched =
+            searched == null ? response.getSearch() : Search.add(searched, response.getSearch());
+      }
       if (response.getBatchesCount() > 0) {
         sentNanos = broker.nanoTime();
+        OpaqueSubscribedRecords.Builder records = OpaqueSubscribedRecords.newBuilder();
+        takeReport(records::setSearch);
         send(
             OpaqueSubscribeResponse.newBuilder()
                 .setRecords(
-                    OpaqueSubscribedRecords.newBuilder()
+                    records
                         .setPartition(number)
                         .addAllBatches(response.getBatchesList())
                         .setNextOffset(nextOffset)
@@ -372,13 +385,22 @@ final class SubscribeSession {
       poll();
     }
 
+    private void takeReport(Consumer<SearchReport> message) {
+      if (searched != null) {
+        message.accept(searched);
+        searched = null;
+      }
+    }
+
     private void sendProgress() {
       owesProgress = false;
       sentNanos = broker.nanoTime();
+      SubscribeProgress.Builder progress = SubscribeProgress.newBuilder();
+      takeReport(progress::setSearch);
       send(
           OpaqueSubscribeResponse.newBuilder()
               .setProgress(
-                  SubscribeProgress.newBuilder()
+                  progress
                       .setPartition(number)
                       .setNextOffset(nextOffset)
                       .setHighWatermark(Math.max(0, highWatermark))

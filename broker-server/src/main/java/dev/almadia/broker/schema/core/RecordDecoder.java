@@ -3,6 +3,7 @@ package dev.almadia.broker.schema.core;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.internal.v1.StoredSchema;
 import dev.almadia.internal.v1.StoredVersion;
 import dev.almadia.schemas.Framed;
@@ -12,9 +13,11 @@ import dev.almadia.schemas.Reading;
 import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SchemaType;
 import dev.almadia.v1.TopicConfig;
+import dev.almadia.v1.View;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -56,15 +59,38 @@ public final class RecordDecoder {
       Registry registry, ParsedSchemas cache, DecodeRequest request, TopicConfig config) {
     this.registry = registry;
     this.request = request;
-    this.keys = new OfPart(PartRule.of(request.getTopic(), config, Part.KEY), cache);
-    this.values = new OfPart(PartRule.of(request.getTopic(), config, Part.VALUE), cache);
+    this.keys =
+        new OfPart(PartRule.of(request.getTopic(), config, Part.KEY), request.getKeyView(), cache);
+    this.values =
+        new OfPart(
+            PartRule.of(request.getTopic(), config, Part.VALUE), request.getValueView(), cache);
+  }
+
+  /** The options of a search. It decodes only the parts that its conditions look at. */
+  public static DecodeRequest requestOf(String topic, Filter filter) {
+    return DecodeRequest.newBuilder()
+        .setTopic(topic)
+        .setIncludeDefaults(true)
+        .setMessageName(filter.getMessageName())
+        .setKeyView(Search.readsKeys(filter) ? filter.getKeyView() : View.VIEW_STORED)
+        .setValueView(Search.readsValues(filter) ? filter.getValueView() : View.VIEW_STORED)
+        .build();
+  }
+
+  /** Whether the request needs the registry. */
+  public static boolean usesSchemas(DecodeRequest request) {
+    return isOfSchema(request.getKeyView()) || isOfSchema(request.getValueView());
+  }
+
+  private static boolean isOfSchema(View view) {
+    return view == View.VIEW_UNSPECIFIED || view == View.VIEW_SCHEMA;
   }
 
   /** It never fails: a part that cannot be decoded gets an error. */
   public DecodedRecord decode(Record record) {
-    DecodedRecord.Builder decoded = DecodedRecord.newBuilder();
     DecodedData key = keys.decode(record);
     DecodedData value = values.decode(record);
+    DecodedRecord.Builder decoded = DecodedRecord.newBuilder();
     if (key != null) {
       decoded.setKey(key);
     }
@@ -88,14 +114,19 @@ public final class RecordDecoder {
 
   private final class OfPart {
     private final PartRule rule;
+    private final View view;
     private final LastParsed parsed;
 
-    OfPart(PartRule rule, ParsedSchemas cache) {
+    OfPart(PartRule rule, View view, ParsedSchemas cache) {
       this.rule = rule;
+      this.view = view;
       this.parsed = new LastParsed(registry, cache);
     }
 
     Doubt doubtAbout(Record record) {
+      if (!isOfSchema(view)) {
+        return Doubt.NONE;
+      }
       if (rule.isPlain()) {
         return rule.part().dataOf(record) == null ? Doubt.NONE : Doubt.REAL;
       }
@@ -115,6 +146,10 @@ public final class RecordDecoder {
 
     @Nullable DecodedData decode(Record record) {
       ByteString data = rule.part().dataOf(record);
+      if (!isOfSchema(view)) {
+        String json = data == null ? null : Views.toJson(data, view);
+        return json == null ? null : DecodedData.newBuilder().setJson(json).build();
+      }
       if (data == null || !rule.isPlain()) {
         return framed(record);
       }

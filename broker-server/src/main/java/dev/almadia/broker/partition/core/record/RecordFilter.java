@@ -1,19 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.record;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
 import dev.almadia.v1.Filter;
+import dev.almadia.v1.Record;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the records that match a reader's filter from plain record sets. It compares field bytes
- * and decodes nothing. Immutable; any thread.
+ * Selects the records that match a reader's filter from plain record sets. For a key prefix and
+ * headers, it compares bytes in place. Immutable; any thread.
  */
 public final class RecordFilter {
   private static final int BYTES_MAX = 4096;
@@ -43,14 +48,14 @@ public final class RecordFilter {
     }
   }
 
-  /** The filter, checked before; null if it lets everything pass. */
+  /** The key prefix and headers of a checked filter; null if it has neither. */
   public static @Nullable RecordFilter of(Filter filter) {
     return filter.getKeyPrefix().isEmpty() && filter.getHeadersCount() == 0
         ? null
         : new RecordFilter(filter);
   }
 
-  /** Checks a filter's size and number of headers. */
+  /** Checks a filter's size, its number of headers and its conditions. */
   public static Decision<Ok> check(Filter filter) {
     if (filter.getHeadersCount() > HEADERS_MAX) {
       return Decision.refuse(
@@ -61,7 +66,7 @@ public final class RecordFilter {
     }
     int bytes = filter.getSerializedSize();
     return bytes <= BYTES_MAX
-        ? Decision.ok()
+        ? Search.check(filter)
         : Decision.refuse(
             Errors.invalid(
                 "filter", bytes + " bytes", "must have at most " + BYTES_MAX + " bytes"));
@@ -88,8 +93,46 @@ public final class RecordFilter {
   @SuppressWarnings("ArrayRecordComponent") // equality is never asked for
   public record Passed(ByteSlice records, int[] numbers, int next) {}
 
+  private interface Test {
+    /** Looks at the record from the cursor to its end. */
+    boolean passes(WireReader cursor, int end);
+  }
+
+  private interface Limit {
+    /** Whether to stop before the next record is tested. */
+    boolean isReached(boolean recordFits);
+  }
+
   /** Picks what passes, as far as it is wanted. */
   public Passed pick(ByteSlice set, Range range) {
+    return pick(set, range, (cursor, end) -> passes(cursor, set.array(), end), _ -> false);
+  }
+
+  /**
+   * Picks what a search finds, until that has looked at so many bytes in all. It tests no record
+   * that would not fit, because the next read would count it again.
+   */
+  public static Passed pick(
+      StoredBatches.Stored plain, Range range, Search search, long searchBytesMax) {
+    byte[] array = plain.records().array();
+    return pick(
+        plain.records(),
+        range,
+        (cursor, end) -> search.matches(parse(array, cursor.at(), end), plain.appendTimeMs()),
+        fits -> !fits || search.bytes() >= searchBytesMax);
+  }
+
+  private static Record parse(byte[] array, int from, int to) {
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(array, from, to - from).newCodedInput();
+    in.enableAliasing(true);
+    try {
+      return Record.parseFrom(in);
+    } catch (IOException e) {
+      throw new IllegalStateException("a checked record cannot be parsed", e);
+    }
+  }
+
+  private static Passed pick(ByteSlice set, Range range, Test test, Limit limit) {
     ByteArrayOutputStream records = new ByteArrayOutputStream();
     int[] numbers = new int[FIRST_NUMBERS];
     int count = 0;
@@ -98,10 +141,13 @@ public final class RecordFilter {
     while (cursor.at() < set.end() && number < range.to() && count < range.recordsMax()) {
       int start = cursor.at();
       int end = RecordRanges.enterRecord(cursor, set.end());
-      if (number >= range.from() && passes(cursor, set.array(), end)) {
-        boolean mustFit = count > 0 || !range.oneAtLeast();
-        long bytes = records.size() + (end - start) + OFFSET_BYTES * (count + 1L);
-        if (mustFit && bytes > range.bytesMax()) {
+      long bytes = records.size() + (end - start) + OFFSET_BYTES * (count + 1L);
+      boolean fits = bytes <= range.bytesMax() || (count == 0 && range.oneAtLeast());
+      if (number >= range.from() && limit.isReached(fits)) {
+        break;
+      }
+      if (number >= range.from() && test.passes(cursor, end)) {
+        if (!fits) {
           break;
         }
         if (count == numbers.length) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Record sets as bytes: scanned, sliced, split and framed without decoding a record. Pure. */
+/** Record sets as bytes: scanned, sliced, split, filtered and framed. Pure. */
 @NullMarked
 package dev.almadia.broker.partition.core.record;
 
