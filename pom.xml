@@ -68,7 +68,6 @@
     <kafka.version>4.4.0</kafka.version>
     <micrometer.version>1.18.1</micrometer.version>
     <aws.version>2.61.10</aws.version>
-    <msgpack.version>0.9.15</msgpack.version>
     <re2j.version>1.8</re2j.version>
     <nimbus.version>10.11.2</nimbus.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
@@ -176,11 +175,6 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
-      </dependency>
-      <dependency>
-        <groupId>org.msgpack</groupId>
-        <artifactId>msgpack-core</artifactId>
-        <version>${msgpack.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.re2j</groupId>

@@ -185,6 +185,15 @@ def repeat_record_id(cluster: SecuredCluster) -> set[str]:
     return outcomes
 
 
+def demand_search_is_true(api: JsonApi, partition: int) -> None:
+    """A leader of the release ignores a search, so its records must not pass for matches."""
+    try:
+        answer = api.call("ConsumerService/Fetch", topic=WITH_IDS, partition=partition, filter={"text": "in no record"})
+        demand("search" in answer and not answer.get("batches"), f"a search of partition {partition}: {answer}")
+    except Refused as refused:
+        demand(refused.reason == "FEATURE_NOT_ENABLED", str(refused))
+
+
 def demand_new_features_wait(cluster: SecuredCluster) -> None:
     """Today's brokers name the feature and the next step. Without one, today's command says that the brokers are too old."""
     upgraded = [broker for broker in cluster.ids if cluster.commands[broker] == ALMADIA]
@@ -195,6 +204,8 @@ def demand_new_features_wait(cluster: SecuredCluster) -> None:
             raise Failed(f"broker {broker} allows the dry run of a redrive too early: {answer}")
         except Refused as refused:
             demand(refused.reason == "FEATURE_NOT_ENABLED" and "redrive-options" in str(refused) and advice in str(refused), str(refused))
+        for partition in PARTITIONS:
+            demand_search_is_true(cluster.apis[broker], partition)
     if not upgraded:
         # The release would ignore the option, and redrive. The next check of the jobs would notice that.
         done = cluster.cli("queues", "redrive", JOBS, "--dry-run", check=False)

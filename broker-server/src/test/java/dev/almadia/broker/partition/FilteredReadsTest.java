@@ -172,6 +172,11 @@ class FilteredReadsTest {
 
   private static Iterator<SubscribeResponse> subscribe(
       int broker, String topic, long start, Position.Builder stop) {
+    return subscribe(broker, topic, start, stop, OF_B);
+  }
+
+  private static Iterator<SubscribeResponse> subscribe(
+      int broker, String topic, long start, Position.Builder stop, Filter filter) {
     return ConsumerServiceGrpc.newBlockingStub(cluster.channelTo(broker))
         .withDeadlineAfter(HANG)
         .subscribe(
@@ -180,8 +185,76 @@ class FilteredReadsTest {
                 .addPartitions(0)
                 .setStart(Position.newBuilder().setOffset(start))
                 .setStop(stop)
-                .setFilter(OF_B)
+                .setFilter(filter)
                 .build());
+  }
+
+  @Test
+  void aSearchFindsEachMatchAndCountsEachRecordOnceHoweverItIsRead() throws Exception {
+    cluster.createTopic("search", 1);
+    Random random = new Random(2);
+    Map<Long, String> wanted = new TreeMap<>();
+    long end = 0;
+    for (int batch = 0; batch < 40; batch++) {
+      List<Record> records = new ArrayList<>();
+      int share = random.nextInt(3);
+      for (int i = random.nextInt(40); i >= 0; i--) {
+        int number = random.nextInt(2) + share;
+        String value = "{\"n\":" + number + ",\"offset\":" + end + "}";
+        records.add(record("k", value));
+        if (number >= 2) {
+          wanted.put(end, value);
+        }
+        end++;
+      }
+      produce("search", CODECS.get(random.nextInt(4)), records);
+    }
+    Filter filter = Filter.newBuilder().setWhere("n >= 2").build();
+    for (int broker = 1; broker <= 3; broker++) {
+      Map<Long, String> seen = new TreeMap<>();
+      long counted = 0;
+      for (long offset = 0; offset < end; ) {
+        FetchResponse answer =
+            fetch(
+                broker,
+                from("search", offset)
+                    .setFilter(filter)
+                    .setMaxBytes(random.nextInt(3_000))
+                    .setMaxRecords(random.nextInt(30)));
+        assertThat(answer.getNextOffset()).isGreaterThan(offset);
+        take(answer.getBatchesList(), seen);
+        counted += answer.getSearch().getValuesWithFieldOrThrow("n");
+        offset = answer.getNextOffset();
+      }
+      assertThat(seen).isEqualTo(wanted);
+      assertThat(counted).isEqualTo(end);
+
+      seen.clear();
+      counted = 0;
+      Iterator<SubscribeResponse> stream =
+          subscribe(broker, "search", 0, Position.newBuilder().setOffset(end), filter);
+      while (stream.hasNext()) {
+        SubscribeResponse next = stream.next();
+        take(next.getRecords().getBatchesList(), seen);
+        counted += next.getRecords().getSearch().getRecords();
+        counted += next.getProgress().getSearch().getRecords();
+      }
+      assertThat(seen).isEqualTo(wanted);
+      assertThat(counted).isEqualTo(end);
+    }
+  }
+
+  @Test
+  void aSearchLooksAtNoMoreThanItCouldSend() throws Exception {
+    cluster.createTopic("bounded", 1);
+    for (int batch = 0; batch < 5; batch++) {
+      produce("bounded", Codec.CODEC_ZSTD, List.of(record("k", "v".repeat(1_000))));
+    }
+    Filter absent = Filter.newBuilder().setText("x").build();
+    FetchResponse answer =
+        fetch(2, from("bounded", 0).setFilter(absent).setMaxBytes(3_000).setMaxWaitMs(30_000));
+    assertThat(answer.getNextOffset()).isEqualTo(2);
+    assertThat(answer.getEmptyReason()).isEqualTo(EmptyReason.EMPTY_REASON_FILTERED);
   }
 
   @Test

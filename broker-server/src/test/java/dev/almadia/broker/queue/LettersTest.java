@@ -18,6 +18,7 @@ import dev.almadia.v1.DeadLetterId;
 import dev.almadia.v1.DeleteGroupRequest;
 import dev.almadia.v1.DeleteOffsetsRequest;
 import dev.almadia.v1.DeleteQueueGroupRequest;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.GetCommittedOffsetsRequest;
 import dev.almadia.v1.GetQueueGroupRequest;
 import dev.almadia.v1.GetTopicRequest;
@@ -186,6 +187,26 @@ class LettersTest {
     ProducerServiceGrpc.newBlockingStub(queue.channel())
         .withDeadlineAfter(Waits.HANG)
         .produce(request.build());
+  }
+
+  @Test
+  void aSearchLooksAtWholeLettersAndListsOnlyPendingMatches() {
+    QueueCalls queue = queue("search", 1);
+    queue.produce(0, "c".repeat(300) + " Needle", "hay", "needle");
+    kill(queue, 3);
+    var request =
+        ListDeadLettersRequest.newBuilder()
+            .setGroup("search")
+            .setFilter(Filter.newBuilder().setText("needle"));
+    redrive(queue, some(queue, 2));
+    for (int broker = 1; broker <= 3; broker++) {
+      ListDeadLettersResponse page = at(broker, "search").stub().listDeadLetters(request.build());
+      assertThat(page.getDeadLettersList()).extracting(DeadLetter::getOffset).containsExactly(0L);
+      assertThat(page.getSearch().getRecords()).isGreaterThanOrEqualTo(2);
+    }
+    request.getFilterBuilder().setWhere("a b");
+    assertThatThrownBy(() -> queue.stub().listDeadLetters(request.build()))
+        .hasMessageContaining("filter.where");
   }
 
   @Test

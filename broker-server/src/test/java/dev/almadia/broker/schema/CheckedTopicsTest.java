@@ -138,6 +138,34 @@ class CheckedTopicsTest {
   }
 
   @Test
+  void aSearchDecodesWithASchemaThatWasJustRegistered() {
+    create("search", 1, "");
+    for (int offset = 0; offset < 6; offset++) {
+      int id = register("search", offset);
+      assertThat(produce(1, "search", batch(good(id)))).startsWith("OK");
+      String from = "topic: 'search' position {offset: " + offset + "} ";
+      assertThat(call(1 + offset % 3, "Fetch", from + "filter {where: 'id = 7'}"))
+          .contains("batches");
+      assertThat(call(1, "Fetch", from + "filter {where: 'id = 7' value_view: VIEW_STORED}"))
+          .doesNotContain("batches")
+          .contains("not_json_values: 1");
+    }
+  }
+
+  @Test
+  void aSearchDecodesADeadLetterAsARecordOfItsPlainTopic() {
+    register("plain-jobs", 0);
+    create("plain-jobs", 1, "schema_value: SCHEMA_CHECK_PLAIN");
+    create("plain-letters", 1, "");
+    String letter =
+        "records {value: '\\016' headers {key: '__dlq.errors.topic' value: 'plain-jobs'}} ";
+    assertThat(produce(1, "plain-letters", batch(letter + "records {value: '\\016'}")))
+        .startsWith("OK");
+    assertThat(call(2, "Fetch", "topic: 'plain-letters' filter {where: 'id = 7'}"))
+        .contains("record_count: 1", "not_json_values: 1");
+  }
+
+  @Test
   void everyBrokerRefusesTheWholeBatchAndNamesItsBadRecords() {
     create("routed", 3, CONTENT);
     int id = register("routed", 0);

@@ -3,7 +3,9 @@ package dev.almadia.kafka.data;
 
 import static dev.almadia.broker.Waits.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.RawShareClient;
@@ -14,6 +16,7 @@ import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.CreateApiKeyRequest;
 import dev.almadia.v1.CreateQueueGroupRequest;
 import dev.almadia.v1.FetchRequest;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.GrantRoleRequest;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.PrincipalQuota;
@@ -170,6 +173,23 @@ class ReadQuotaTest {
                         .fetch(fetch)
                         .getNextOffset()))
         .containsExactly((long) RECORDS, 5L, 1L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aSearchPaysForWhatItLooksAtAndAPlainFilterForWhatItSends(int broker) {
+    var fetch = FetchRequest.newBuilder().setTopic("backlog");
+    var searcher = ConsumerServiceGrpc.newBlockingStub(cluster.channel(broker, newUser(100)));
+    FetchRequest search = fetch.setFilter(Filter.newBuilder().setText("x")).build();
+
+    assertThat(searcher.fetch(search).getNextOffset()).isOne();
+    assertThatThrownBy(() -> searcher.fetch(search)).hasMessageContaining("out_bytes_per_second");
+
+    var reader = ConsumerServiceGrpc.newBlockingStub(cluster.channel(broker, newUser(100)));
+    FetchRequest plain =
+        fetch.setFilter(Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8("x"))).build();
+    assertThat(reader.fetch(plain).getNextOffset()).isEqualTo(RECORDS);
+    assertThat(reader.fetch(plain).getNextOffset()).isEqualTo(RECORDS);
   }
 
   @ParameterizedTest

@@ -11,7 +11,10 @@ import dev.almadia.kafka.KafkaCluster;
 import dev.almadia.kafka.RawClient;
 import dev.almadia.kafka.RawShareClient;
 import dev.almadia.v1.CreateQueueGroupRequest;
+import dev.almadia.v1.DeadLetter;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.GetQueueGroupRequest;
+import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.QueueConfig;
 import dev.almadia.v1.QueueGroup;
 import dev.almadia.v1.QueueServiceGrpc;
@@ -597,9 +600,25 @@ class ShareGroupsTest {
     var offsets = admin.listShareGroupOffsets(Map.of(name, new ListShareGroupOffsetsSpec()));
     assertThat(offsets.all().get().get(name).get(partition).startOffset()).isOne();
 
+    assertThat(searchLetters("release"))
+        .singleElement()
+        .satisfies(letter -> {
+          assertThat(letter.getValue().toStringUtf8()).isEqualTo("RELEASE");
+          assertThat(searchLetters(letter.getReason())).containsExactly(letter);
+        });
+    assertThat(searchLetters("in no job")).isEmpty();
+
     queues.redriveDeadLetters(
         RedriveDeadLettersRequest.newBuilder().setGroup(name).setAll(true).build());
     assertThat(work(consumer, 1)).containsExactly("0#1");
+  }
+
+  private List<DeadLetter> searchLetters(String text) {
+    Filter filter = Filter.newBuilder().setText(text).build();
+    return queues
+        .listDeadLetters(
+            ListDeadLettersRequest.newBuilder().setGroup(name).setFilter(filter).build())
+        .getDeadLettersList();
   }
 
   @Test

@@ -34,6 +34,8 @@ class ViewsTest {
                 "83 a161 cfffffffffffffffff 01 93 c0 ca3dcccccd cb7ff8000000000000 a162 c40200ff",
                 VIEW_MESSAGE_PACK))
         .isEqualTo("{\"a\":18446744073709551615,\"1\":[null,0.1,\"NaN\"],\"b\":\"00 ff\"}");
+    assertThat(json("dc0004 e0 d1fffe cd0100 d90161", VIEW_MESSAGE_PACK))
+        .isEqualTo("[-32,-2,256,\"a\"]");
     assertThat(json("d40507", VIEW_MESSAGE_PACK)).isEqualTo("{\"extension\":5,\"data\":\"07\"}");
   }
 

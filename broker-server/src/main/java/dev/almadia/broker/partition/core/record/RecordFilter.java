@@ -2,6 +2,7 @@
 package dev.almadia.broker.partition.core.record;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
@@ -12,7 +13,6 @@ import dev.almadia.broker.transport.core.WireReader;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.Record;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -126,8 +126,8 @@ public final class RecordFilter {
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(array, from, to - from).newCodedInput();
     in.enableAliasing(true);
     try {
-      return Record.parseFrom(in);
-    } catch (IOException e) {
+      return Record.parser().parseFrom(in);
+    } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a checked record cannot be parsed", e);
     }
   }

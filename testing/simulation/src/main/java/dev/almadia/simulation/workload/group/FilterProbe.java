@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class FilterProbe implements ConsumeCall.Listener {
   private static final String TOPIC = "fresh-filter";
   private static final String WANTED = "a";
+  private static final List<Filter> FILTERS =
+      List.of(
+          Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8(WANTED)).build(),
+          Filter.newBuilder().setText(WANTED).build());
   private static final long DEADLINE_MILLIS = 5_000;
 
   /** Other probes check that groups serve, so this one gives up after this time. */
@@ -105,7 +109,7 @@ public final class FilterProbe implements ConsumeCall.Listener {
             .setGroup(TOPIC)
             .addTopics(TOPIC)
             .setInitialPosition(Position.newBuilder().setEarliest(Earliest.getDefaultInstance()))
-            .setFilter(Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8(WANTED)))
+            .setFilter(caller.random().pick(FILTERS))
             .setProgressIntervalMs(1_000)
             // A paced member's first message would end at the wanted record.
             .setPartitionCreditBytes(1 << 20)
