@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import dev.almadia.broker.Waits;
 import dev.almadia.broker.coordinator.TransactionCalls;
 import dev.almadia.broker.server.TestCluster;
+import dev.almadia.broker.server.TextCall;
 import dev.almadia.v1.CommitOffsetsRequest;
 import dev.almadia.v1.CreateTopicRequest;
 import dev.almadia.v1.DeadLetter;
@@ -333,6 +334,9 @@ class LettersTest {
         .hasMessageContaining("belongs to a queue");
     assertThatThrownBy(() -> groups().resetOffsets(reset.build()))
         .hasMessageContaining("belongs to a queue");
+    String join = "open {group: 'own.redrive' topics: 'own.dead'}";
+    assertThat(new TextCall(cluster.channel(1), "Consume", join).first())
+        .contains("belongs to a queue");
     assertThat(offsets(queue)).isEmpty();
     var list = ListGroupsRequest.newBuilder().setFilter("own.redrive").build();
     assertThat(groups().listGroups(list).getGroups(0).getIsOfQueue()).isTrue();

@@ -8,6 +8,7 @@ import dev.almadia.broker.coordinator.transaction.DecisionCalls;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.partition.read.PartitionReads;
 import dev.almadia.broker.partition.read.StreamExecutor;
 import dev.almadia.broker.routing.Async;
@@ -196,7 +197,9 @@ final class ConsumeSession implements StreamObserver<ConsumeRequest> {
   }
 
   private void open(ConsumeOpen request) {
-    Decision<ConsumeOpen> decision = MemberOptions.of(request);
+    Decision<ConsumeOpen> decision =
+        RedriveGroups.checkOrdinary(request.getGroup(), broker.image())
+            .then(ok -> MemberOptions.of(request));
     if (decision.isRefused()) {
       fail(decision.error());
       return;

@@ -15,8 +15,8 @@ import java.util.Optional;
 
 /**
  * Recognizes the consumer group in which a queue group marks its redriven dead letters. Without the
- * marks, the next redrive would run finished jobs again. So clients cannot delete or reset that
- * group while the queue group has a dead-letter topic, and it does not expire.
+ * marks, the next redrive would run finished jobs again. So clients cannot join, delete or reset
+ * that group while the queue group has a dead-letter topic, and it does not expire.
  */
 public final class RedriveGroups {
   private static final String READER_SUFFIX = ".redrive";
@@ -77,7 +77,7 @@ public final class RedriveGroups {
         .map(StoredQueueGroup::getGroup);
   }
 
-  /** Refuses a deletion or a reset. */
+  /** Refuses a member, a deletion or a reset. */
   public static Decision<Ok> checkOrdinary(String group, MetadataImage image) {
     return ownerOf(group, image).isEmpty()
         ? Decision.ok()
@@ -85,7 +85,7 @@ public final class RedriveGroups {
             Errors.invalid(
                 "group",
                 group,
-                "belongs to a queue group, and stores which of its dead letters were redriven; without it, finished jobs would run again."
+                "belongs to a queue group, and stores which of its dead letters were redriven. Any other use would drop or repeat jobs."
                     + " Use 'almadia queues redrive', or first delete the queue group or unset its dead-letter topic"));
   }
 }
