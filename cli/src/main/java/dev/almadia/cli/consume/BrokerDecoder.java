@@ -5,6 +5,7 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.SchemaClient;
+import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Record;
 import java.time.Duration;
@@ -17,13 +18,13 @@ final class BrokerDecoder implements Decoder {
   private static final long PAUSE_MS = 200;
 
   private final SchemaClient schemas;
-  private final String message;
+  private final DecodeRequest choices;
   private final Console console;
 
   /** Fails at once if the brokers cannot decode, before a group commits anything. */
-  BrokerDecoder(SchemaClient schemas, String message, Console console) {
+  BrokerDecoder(SchemaClient schemas, DecodeRequest choices, Console console) {
     this.schemas = schemas;
-    this.message = message;
+    this.choices = choices;
     this.console = console;
     var _ = schemas.decode("", List.of());
   }
@@ -33,7 +34,7 @@ final class BrokerDecoder implements Decoder {
     long startNanos = System.nanoTime();
     for (boolean isFirst = true; ; isFirst = false) {
       try {
-        return schemas.decode(topic, records, message);
+        return schemas.decode(choices.toBuilder().setTopic(topic).addAllRecords(records).build());
       } catch (AlmadiaException e) {
         if (!e.isTransient() || System.nanoTime() - startNanos > OUTAGE_MAX.toNanos()) {
           throw e;

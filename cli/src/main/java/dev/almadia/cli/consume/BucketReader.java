@@ -4,16 +4,19 @@ package dev.almadia.cli.consume;
 import dev.almadia.broker.backup.RegistryObjects;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.RestoreWarning;
 import dev.almadia.broker.partition.tier.SavedCluster;
 import dev.almadia.broker.partition.tier.SavedPartition;
 import dev.almadia.broker.schema.core.ParsedSchemas;
 import dev.almadia.broker.schema.core.RecordDecoder;
+import dev.almadia.broker.schema.core.Registry;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.search.SearchProgress;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.internal.v1.CatalogTopic;
@@ -21,15 +24,17 @@ import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.storage.objects.StoreAddress;
 import dev.almadia.v1.DecodeRequest;
+import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Filter;
-import dev.almadia.v1.Record;
 import dev.almadia.v1.RestoreGap;
 import dev.almadia.v1.RestoredTopic;
 import dev.almadia.v1.StoreHistory;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -62,6 +67,7 @@ final class BucketReader {
       OffsetRange range,
       List<Integer> partitions,
       Filter filter,
+      SearchProgress progress,
       Function<TopicLookup, RecordSink> openSink) {
     int number = history == null ? 1 : history;
     RestoredTopics.checkHistory(number);
@@ -70,7 +76,8 @@ final class BucketReader {
       int slash = source.indexOf('/');
       String clusterId = slash < 0 ? onlyCluster(store) : source.substring(0, slash);
       SavedCluster cluster = SavedCluster.read(store, "source", clusterId, number, null);
-      Source found = new Source(store, cluster, cluster.topic(store, source.substring(slash + 1)));
+      CatalogTopic topic = cluster.topic(store, source.substring(slash + 1));
+      Source found = new Source(store, cluster, topic, progress);
       List<Integer> numbers = found.numbersOf(partitions);
       RecordSink sink = openSink.apply(found);
       RestoredTopic read;
@@ -96,8 +103,20 @@ final class BucketReader {
     }
   }
 
-  private record Source(ObjectStore store, SavedCluster cluster, CatalogTopic topic)
-      implements TopicLookup {
+  private static final class Source implements TopicLookup {
+    private final ObjectStore store;
+    private final SavedCluster cluster;
+    private final CatalogTopic topic;
+    private final SearchProgress progress;
+    private @Nullable Registry registry;
+
+    Source(ObjectStore store, SavedCluster cluster, CatalogTopic topic, SearchProgress progress) {
+      this.store = store;
+      this.cluster = cluster;
+      this.topic = topic;
+      this.progress = progress;
+    }
+
     private String name() {
       return topic.getTopic().getTopic();
     }
@@ -107,19 +126,33 @@ final class BucketReader {
       return topic.getTopic().getPartitions();
     }
 
-    /** Decodes with the registry that the cluster has saved. */
     @Override
-    public Decoder decoder(String message, Console console) {
+    public Decoder decoder(DecodeRequest choices, Console console) {
       if (!cluster.newestCatalog().hasRegistry()) {
         console.say("almadia: object storage has no schema registry of this cluster");
       }
-      RecordDecoder decoder =
-          new RecordDecoder(
-              RegistryObjects.read(store, cluster, problem -> console.say("almadia: " + problem)),
-              new ParsedSchemas(ParsedSchemas.CACHE_BYTES),
-              DecodeRequest.newBuilder().setTopic(name()).setMessageName(message).build(),
-              topic.getTopic().getConfig());
+      RecordDecoder decoder = open(choices.toBuilder().setTopic(name()).build(), console::say);
       return (_, records) -> records.stream().map(decoder::decode).toList();
+    }
+
+    /** Decodes with the registry that the cluster has saved. */
+    private RecordDecoder open(DecodeRequest request, Consumer<String> notes) {
+      if (registry == null) {
+        registry = RegistryObjects.read(store, cluster, one -> notes.accept("almadia: " + one));
+      }
+      return new RecordDecoder(
+          registry,
+          new ParsedSchemas(ParsedSchemas.CACHE_BYTES),
+          request,
+          topic.getTopic().getConfig());
+    }
+
+    private Search search(Filter filter, OffsetRange range, RecordSink sink) {
+      return new Search(
+          range.addTimes(filter),
+          Search.isSearch(filter)
+              ? open(RecordDecoder.requestOf(name(), filter), sink::say)::decode
+              : _ -> DecodedRecord.getDefaultInstance());
     }
 
     List<Integer> numbersOf(List<Integer> named) {
@@ -153,11 +186,19 @@ final class BucketReader {
               .setTopic(name())
               .setHistory(cluster.history())
               .addAllProblems(cluster.problems(store, topic));
+      Search search = search(filter, range, sink);
       Predicate<ReadRecord> take =
           read ->
-              (matches(filter, read.record()) && range.times().contains(read.timestampMs()))
+              search.matches(read.record(), read.appendTimeMs())
                   ? sink.write(name(), read)
                   : sink.wantsMore();
+      BooleanSupplier flush =
+          () -> {
+            boolean isRead = sink.flush();
+            progress.set(search.report());
+            progress.update();
+            return isRead && sink.wantsMore();
+          };
       Set<RestoreWarning> warnings = EnumSet.noneOf(RestoreWarning.class);
       for (int number : numbers) {
         if (!sink.wantsMore() || !sink.flush()) {
@@ -165,9 +206,8 @@ final class BucketReader {
         }
         SavedPartition saved = cluster.partition(store, topic, number);
         histories = joined(histories, saved);
-        List<RestoreGap> gaps =
-            new BucketScan(store, saved, number, range)
-                .run(take, () -> sink.flush() && sink.wantsMore());
+        List<RestoreGap> gaps = new BucketScan(store, saved, number, range).run(take, flush);
+        progress.set(search.report());
         if (saved.isRebuilt()) {
           report.addRebuiltPartitions(number);
         }
@@ -198,10 +238,5 @@ final class BucketReader {
                   + String.join(", ", clusters));
     }
     return clusters.get(0);
-  }
-
-  private static boolean matches(Filter filter, Record record) {
-    return record.getKey().startsWith(filter.getKeyPrefix())
-        && record.getHeadersList().containsAll(filter.getHeadersList());
   }
 }

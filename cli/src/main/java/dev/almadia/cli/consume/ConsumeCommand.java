@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.ExitHook;
 import dev.almadia.cli.common.GlobalOptions;
+import dev.almadia.cli.search.FilterOptions;
+import dev.almadia.cli.search.SearchProgress;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.AlmadiaClient;
@@ -14,6 +17,8 @@ import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Subscription;
+import dev.almadia.v1.DecodeRequest;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.RestoredTopic;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +41,7 @@ import picocli.CommandLine.Parameters;
       "Without options it shows only new records, until Ctrl-C.",
       "--offset start shows the existing records and waits for more; --until-end"
           + " shows them and stops at the current end. A range with an end (47:99) stops there.",
+      "A search (--key, --search, --where) without --offset, --follow or -g reads all existing records, and stops.",
       "With a group (-g) it resumes at the committed offsets, and commits what it has" + " printed."
     },
     footer = {
@@ -47,6 +53,8 @@ import picocli.CommandLine.Parameters;
       "  almadia consume orders --until-end -o csv > orders.csv",
       "  almadia consume orders --decode                # Avro or Protobuf as JSON",
       "  almadia consume orders -O start:@2026-09-01 --key-prefix customer-7",
+      "  almadia consume orders --search refund         # in all that it has now",
+      "  almadia consume orders --where 'total >= 100' -O @-1h:now",
       "  almadia consume -g billing orders payments     # as a member of a group",
       "  almadia consume -g billing orders --until-end  # what it has not read yet",
       ""
@@ -108,6 +116,8 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
               + " late, and stop there (default: scan to the current end of the topic)")
   private @Nullable Duration latenessMax;
 
+  @Mixin private FilterOptions conditions;
+
   @Mixin private FetchOptions choices;
 
   @Mixin private BucketReader store;
@@ -122,7 +132,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
 
   @Override
   public Integer call() {
-    printer.check();
+    printer.check(conditions.isSearch());
     if (count < 1) {
       throw CliException.usage("-n must be at least 1");
     }
@@ -132,17 +142,28 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
     if (fromBeginning && reading.group == null) {
       range = "start";
     }
-    ExitHook lineEnd = console.endsByInterrupt();
-    try (lineEnd) {
+    Filter filter = printer.addViews(conditions.toFilter());
+    boolean hasReports = Search.isSearch(filter) && reading.group == null;
+    SearchProgress progress = new SearchProgress(console, global.color, hasReports);
+    ExitHook interrupt =
+        hasReports ? new ExitHook("almadia-end-of-search", () -> interrupted(progress)) : console.endsByInterrupt();
+    try (interrupt;
+        progress) {
       if (store.options.location != null) {
-        return readStore();
+        return readStore(filter, progress);
       }
       store.checkUnused();
-      return reading.group == null ? readRange() : readAsMember();
+      return reading.group == null ? readRange(filter, progress) : readAsMember(filter, progress);
     }
   }
 
-  private int readStore() {
+  private void interrupted(SearchProgress progress) {
+    progress.hide();
+    console.sayLast("the search was interrupted");
+    progress.summarize();
+  }
+
+  private int readStore(Filter filter, SearchProgress progress) {
     if (reading.group != null || follow || hasSeveralTopics()) {
       throw CliException.usage(
           "--from-store reads what one topic has uploaded so far; name one, and leave out -g and --follow");
@@ -154,12 +175,12 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
           "--from-store counts the last records in each partition; leave out -n, or name one with -p");
     }
     RestoredTopic read =
-        store.run(topics.get(0), wanted, partitions, choices.toOptions().filter(), Lines::new);
+        store.run(topics.get(0), wanted, partitions, choices.toOptions(filter).filter(), progress, lookup -> new Lines(lookup, progress));
     RestoredTopics.sayHistories(read.getHistory(), read.getHistoriesList(), console);
     return RestoredTopics.exitCode(List.of(read), console);
   }
 
-  private int readAsMember() {
+  private int readAsMember(Filter filter, SearchProgress progress) {
     if (range != null || !partitions.isEmpty()) {
       throw CliException.usage(
           "a group chooses its partitions and offsets; leave out --offset and --partition."
@@ -168,9 +189,15 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
     if (follow && untilEnd) {
       throw CliException.usage("--follow never ends; leave out --until-end");
     }
-    ReadOptions options = choices.toOptions();
+    ReadOptions options = choices.toOptions(filter);
     try (AlmadiaClient client = global.connect()) {
-      Lines lines = new Lines(new BrokerLookup(client));
+      if (Search.isSearch(filter)) {
+        FilterOptions.requireFeature(client.admin());
+        console.say(
+            "almadia: a group searches only the records that it has not read, and commits past"
+                + " those that do not match; leave out -g to search all, with a report");
+      }
+      Lines lines = new Lines(new BrokerLookup(client), progress);
       reading.run(client, global.timeoutOrDefault(), topics, options, untilEnd, lines);
       lines.end();
       return ExitCode.OK;
@@ -185,8 +212,8 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
     }
 
     @Override
-    public Decoder decoder(String message, Console console) {
-      return new BrokerDecoder(client.schemas(), message, console);
+    public Decoder decoder(DecodeRequest views, Console console) {
+      return new BrokerDecoder(client.schemas(), views, console);
     }
 
     /** Records can be read while the metadata has no leader, so a failure does not end the read. */
@@ -205,14 +232,18 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
 
   private final class Lines implements RecordSink {
     private final RecordOutput output;
+    private final SearchProgress progress;
 
-    Lines(TopicLookup lookup) {
+    Lines(TopicLookup lookup, SearchProgress progress) {
+      this.progress = progress;
       output = printer.open(console, global, lookup, hasSeveralTopics());
     }
 
     @Override
     public void end() {
+      progress.hide();
       output.end();
+      progress.summarize();
       if (meta) {
         console.say(Units.records(written));
       }
@@ -223,6 +254,8 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
       if (!wantsMore()) {
         return false;
       }
+      progress.hide();
+      progress.found(1);
       output.write(topic, record);
       written++;
       return true;
@@ -245,17 +278,21 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
 
     @Override
     public void say(String line) {
+      progress.hide();
       console.say(line);
     }
 
     @Override
     public void hint(String line) {
+      progress.hide();
       console.hint(line);
     }
   }
 
-  private int readRange() {
+  private int readRange(Filter filter, SearchProgress progress) {
     reading.checkUnused();
+    // A search that only waited for new records would look as if nothing matched.
+    untilEnd |= conditions.isSearch() && range == null && !follow;
     String unnamed = untilEnd ? "start" : "end";
     OffsetRange asked = OffsetRange.parse(range == null ? unnamed : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {
@@ -271,15 +308,19 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
           "--offset -N with -n reads the last records of one topic; name one, or leave out -n");
     }
     try (AlmadiaClient client = global.connect()) {
+      if (Search.isSearch(filter)) {
+        FilterOptions.requireFeature(client.admin());
+      }
       RangeReader.Request order =
           new RangeReader.Request(
               TopicPatterns.expand(client.admin(), topics),
               wanted,
               partitions,
-              choices.toOptions(),
+              choices.toOptions(filter),
               latenessMax);
-      Lines lines = new Lines(new BrokerLookup(client));
-      RangeReader ranges = new RangeReader(client, order, lines, this::showProgress);
+      Lines lines = new Lines(new BrokerLookup(client), progress);
+      RangeReader ranges =
+          new RangeReader(client, order, lines, progress, (name, chunk) -> showProgress(name, chunk, lines));
       if (isOfWholeTopic(wanted)) {
         ranges.runNewest(choices.skipsLost());
       } else {
@@ -302,10 +343,10 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
         && (wanted.to() == null || wanted.to().equals(OffsetRange.end()));
   }
 
-  private void showProgress(String partition, Subscription.Chunk chunk) {
+  private void showProgress(String partition, Subscription.Chunk chunk, RecordSink sink) {
     Long shown = meta ? shownOffsets.put(partition, chunk.nextOffset()) : null;
     if (meta && (shown == null || shown != chunk.nextOffset())) {
-      console.say(
+      sink.say(
           String.format(
               Locale.ROOT,
               "partition %s: next %d of %d%s%s",

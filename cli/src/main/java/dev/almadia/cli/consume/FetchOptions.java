@@ -1,39 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.HeaderConverter;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.v1.Filter;
-import dev.almadia.v1.Header;
 import dev.almadia.v1.OnDataLoss;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Option;
 
-/** Options for reading records: filters, follower reads, and the reaction to data loss. */
+/** Options for reading records: follower reads, and the reaction to data loss. */
 final class FetchOptions {
   /** Lower case, because that is what people type. */
   enum LossChoice {
     fail,
     skip
   }
-
-  @Option(
-      names = "--key-prefix",
-      paramLabel = "TEXT",
-      description = "Only records whose key has this prefix; the brokers do the filtering")
-  private String keyPrefix = "";
-
-  @Option(
-      names = {"-H", "--header"},
-      paramLabel = "NAME=VALUE",
-      converter = HeaderConverter.class,
-      description = "Only records with this header; repeatable")
-  private List<Header> headers = new ArrayList<>();
 
   @Option(
       names = "--on-data-loss",
@@ -56,12 +38,10 @@ final class FetchOptions {
     return onDataLoss == LossChoice.skip;
   }
 
-  ReadOptions toOptions() {
-    Filter.Builder filter =
-        Filter.newBuilder().setKeyPrefix(ByteString.copyFromUtf8(keyPrefix)).addAllHeaders(headers);
+  ReadOptions toOptions(Filter filter) {
     ReadOptions options =
         ReadOptions.defaults()
-            .withFilter(filter.build())
+            .withFilter(filter)
             .withOnDataLoss(
                 switch (onDataLoss) {
                   case fail -> OnDataLoss.ON_DATA_LOSS_FAIL;

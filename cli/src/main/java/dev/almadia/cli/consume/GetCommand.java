@@ -13,6 +13,7 @@ import dev.almadia.cli.schemas.SchemaHints;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ReadRecord;
+import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.EncodeRequest;
 import dev.almadia.v1.EncodeResponse;
 import dev.almadia.v1.GetLatestRequest;
@@ -82,7 +83,7 @@ public final class GetCommand extends ClientCommand implements GlobalOptions.Pri
 
   @Override
   public Integer call() {
-    printer.check();
+    printer.check(false);
     if (encodesKey ? isBase64 : keyVersion != 0) {
       throw CliException.usage(
           encodesKey
@@ -123,8 +124,8 @@ public final class GetCommand extends ClientCommand implements GlobalOptions.Pri
   /** One record is no backup, so its output does without the number of partitions. */
   private record DecodingOnly(AlmadiaClient client) implements TopicLookup {
     @Override
-    public Decoder decoder(String message, Console console) {
-      return (topic, records) -> client.schemas().decode(topic, records, message);
+    public Decoder decoder(DecodeRequest choices, Console console) {
+      return (topic, records) -> client.schemas().decode(choices.toBuilder().setTopic(topic).addAllRecords(records).build());
     }
 
     @Override

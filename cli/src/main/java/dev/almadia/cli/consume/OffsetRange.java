@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Units;
 import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Earliest;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.Latest;
 import dev.almadia.v1.Position;
 import java.time.DateTimeException;
@@ -90,18 +92,20 @@ public record OffsetRange(Point from, @Nullable Point to) {
   }
 
   /**
-   * Which records a range with an end has, by their own time: records are not in the order of their
-   * times, so offsets alone would take some of them and leave out others.
+   * Adds the range's times to a filter. Records are not in the order of their timestamps, so
+   * offsets alone would take some wrong ones. Outside a search, the start of a range that does not
+   * end at a time is only a position.
    */
-  TimeWindow times() {
-    if (to == null || !to.isTime()) {
-      return TimeWindow.ALL;
+  Filter addTimes(Filter filter) {
+    Filter.Builder timed = filter.toBuilder();
+    if (from.position().hasTimestampMs()
+        && (Search.isSearch(filter) || (to != null && to.isTime()))) {
+      timed.setFromTimeMs(from.position().getTimestampMs());
     }
-    Position first = from.position();
-    Position last = to.position();
-    return new TimeWindow(
-        first.hasTimestampMs() ? first.getTimestampMs() : TimeWindow.ALL.fromMs(),
-        last.hasTimestampMs() ? last.getTimestampMs() : TimeWindow.ALL.toMs());
+    if (to != null && to.position().hasTimestampMs()) {
+      timed.setToTimeMs(to.position().getTimestampMs());
+    }
+    return timed.build();
   }
 
   /** From the first record on, without end. */

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
+import dev.almadia.cli.search.SearchProgress;
 import dev.almadia.cli.text.Units;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
+import dev.almadia.v1.DecodedRecord;
+import dev.almadia.v1.Filter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -38,6 +44,19 @@ final class RangeReader {
   private final BrokerScan scan;
   private final Request request;
   private final RecordSink sink;
+  private final SearchProgress progress;
+  private final ReadOptions options;
+
+  /**
+   * The times that this process checks. Only a search leaves that to the brokers. A plain range
+   * must work during an upgrade, and a search would use more of a quota, which counts the
+   * uncompressed size of all records that it looks at.
+   */
+  private final Filter localTimes;
+
+  /** The offsets that are still to be read in each partition whose range ends. */
+  private final Map<String, Stretch> unread = new HashMap<>();
+
   private final BiConsumer<String, Subscription.Chunk> watcher;
 
   /** When the first record behind the range's time came; 0 if none has. */
@@ -83,12 +102,19 @@ final class RangeReader {
       AlmadiaClient client,
       Request request,
       RecordSink sink,
+      SearchProgress progress,
       BiConsumer<String, Subscription.Chunk> watcher) {
     this.client = client;
     this.scan = new BrokerScan(client, sink::say);
     this.request = request;
     this.sink = sink;
+    this.progress = progress;
     this.watcher = watcher;
+    Filter filter = request.options().filter();
+    Filter none = Filter.getDefaultInstance();
+    boolean isSearch = Search.isSearch(filter);
+    options = request.options().withFilter(isSearch ? request.range().addTimes(filter) : filter);
+    localTimes = isSearch ? none : request.range().addTimes(none);
   }
 
   /**
@@ -115,17 +141,25 @@ final class RangeReader {
   }
 
   private TopicRange resolve(String topic, boolean skipsLost) {
-    TimeWindow times = request.range().times();
+    Search times = new Search(localTimes, _ -> DecodedRecord.getDefaultInstance());
+    boolean isTimed = Search.isSearch(localTimes);
     RangeResolver lookup = lookup(topic);
     List<Stretch> stretches = lookup.stretches(request.range(), skipsLost, request.latenessMax());
     waiting.add(topic, lookup);
+    for (Stretch stretch : stretches) {
+      if (stretch.endOffset() != Stretch.NO_END) {
+        unread.put(nameOf(topic, stretch.partition()), stretch);
+        progress.expect(stretch.endOffset() - stretch.startOffset());
+      }
+    }
     return new TopicRange(
         topic,
         stretches,
         record -> {
-          if (times.contains(record.timestampMs()) && !lookup.isEarly(record)) {
+          if ((!isTimed || times.matches(record.record(), record.appendTimeMs()))
+              && !lookup.isEarly(record)) {
             boolean _ = sink.write(topic, record);
-          } else if (record.timestampMs() >= times.toMs()) {
+          } else if (localTimes.hasToTimeMs() && record.timestampMs() >= localTimes.getToTimeMs()) {
             explainLater();
           }
         });
@@ -221,6 +255,7 @@ final class RangeReader {
             return false;
           }
         }
+        progress.update();
         if (isIdle && !sink.hasReader()) {
           return false;
         }
@@ -233,7 +268,7 @@ final class RangeReader {
 
   private Subscription subscribe(TopicRange range) {
     Subscription subscription =
-        client.subscribe(range.topic(), range.stretches(), request.options());
+        client.subscribe(range.topic(), range.stretches(), options).onSearchReport(progress::add);
     if (request.partitions().isEmpty()
         && range.stretches().stream().allMatch(one -> one.endOffset() == Stretch.NO_END)) {
       subscription.followGrowth();
@@ -258,6 +293,12 @@ final class RangeReader {
     }
     chunk.records().forEach(range.each());
     watcher.accept(name, chunk);
+    Stretch rest = unread.get(name);
+    if (rest != null) {
+      long nextOffset = Math.clamp(chunk.nextOffset(), rest.startOffset(), rest.endOffset());
+      progress.pass(nextOffset - rest.startOffset());
+      unread.put(name, new Stretch(rest.partition(), nextOffset, rest.endOffset()));
+    }
     if (subscription.mayHaveMissedDeletes(chunk.partition()) && warned.add(name)) {
       sink.say("partition " + name + ": " + DELETES_MISSED);
     }
@@ -303,6 +344,7 @@ final class RangeReader {
     }
 
     private void say() {
+      progress.summarize();
       List<String> topics = request.topics();
       boolean hasOlder = hasRecords && request.range().from().equals(OffsetRange.end());
       sink.hint(

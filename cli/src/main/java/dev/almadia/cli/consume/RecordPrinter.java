@@ -4,6 +4,7 @@ package dev.almadia.cli.consume;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
@@ -15,8 +16,11 @@ import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
 import dev.almadia.codec.text.Terminal;
+import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
+import dev.almadia.v1.Filter;
+import dev.almadia.v1.View;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashMap;
@@ -24,11 +28,22 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Prints records in the form that -f or -o asks for. */
 final class RecordPrinter {
+  private static final Pattern INTEGER_KEY = Pattern.compile("%k\\{u?int[0-9]+}");
+
+  /** Lower case, because that is what people type. */
+  enum ViewChoice {
+    stored,
+    integer,
+    msgpack,
+    protobuf
+  }
+
   @Option(
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
@@ -48,19 +63,61 @@ final class RecordPrinter {
       names = "--message",
       paramLabel = "NAME",
       description =
-          "With --decode: how to read an ambiguous record, such as its Protobuf message; its error names the choices")
+          "With --decode or a search: how to read an ambiguous record, such as its Protobuf message; its error names the choices")
   private String message = "";
+
+  @Option(
+      names = "--key-as",
+      paramLabel = "VIEW",
+      description =
+          "Show and search keys without their schema: as stored, integer, msgpack or protobuf")
+  private @Nullable ViewChoice keyView;
+
+  @Option(names = "--value-as", paramLabel = "VIEW", description = "As --key-as, for values")
+  private @Nullable ViewChoice valueView;
 
   private final Map<String, Integer> partitionCounts = new HashMap<>();
 
   /** Refuses wrong options, before the command connects. */
-  void check() {
-    if (!decodes && !message.isEmpty()) {
+  void check(boolean isSearch) {
+    if (!decodes && !isSearch && !message.isEmpty()) {
       throw CliException.usage("--message needs --decode");
     }
     if (format != null) {
       var _ = RecordFormat.parse(format);
     }
+  }
+
+  /** Makes a filter read keys and values as they are printed. A plain filter stays plain. */
+  Filter addViews(Filter filter) {
+    if (!Search.isSearch(filter) && (keyView == null || filter.getKeyPrefix().isEmpty())) {
+      return filter;
+    }
+    boolean isInteger = format != null && INTEGER_KEY.matcher(format).find();
+    return filter.toBuilder()
+        .setKeyView(view(keyView, isInteger ? View.VIEW_INTEGER : View.VIEW_UNSPECIFIED))
+        .setValueView(view(valueView, View.VIEW_UNSPECIFIED))
+        .setMessageName(message)
+        .build();
+  }
+
+  private DecodeRequest decodeChoices() {
+    View unnamed = decodes ? View.VIEW_UNSPECIFIED : View.VIEW_STORED;
+    return DecodeRequest.newBuilder()
+        .setKeyView(view(keyView, unnamed))
+        .setValueView(view(valueView, unnamed))
+        .setMessageName(message)
+        .build();
+  }
+
+  private static View view(@Nullable ViewChoice choice, View unnamed) {
+    return switch (choice) {
+      case null -> unnamed;
+      case stored -> View.VIEW_STORED;
+      case integer -> View.VIEW_INTEGER;
+      case msgpack -> View.VIEW_MESSAGE_PACK;
+      case protobuf -> View.VIEW_PROTOBUF;
+    };
   }
 
   /** With several topics, each row of a table begins with its topic. */
@@ -69,7 +126,7 @@ final class RecordPrinter {
     return new RecordOutput(
         console,
         form(global, lookup, hasSeveralTopics),
-        decodes ? lookup.decoder(message, console) : null);
+        decodes || keyView != null || valueView != null ? lookup.decoder(decodeChoices(), console) : null);
   }
 
   private RecordOutput.Form form(

@@ -2,15 +2,16 @@
 package dev.almadia.cli.consume;
 
 import dev.almadia.cli.common.Console;
+import dev.almadia.v1.DecodeRequest;
 
 /** Gives the output what it needs besides the records, from the brokers or from a bucket. */
 interface TopicLookup {
   /**
    * Called only if the user wants JSON.
    *
-   * @param message says how to read an ambiguous record; may be empty
+   * @param choices the views and the message name, without topic and records
    */
-  Decoder decoder(String message, Console console);
+  Decoder decoder(DecodeRequest choices, Console console);
 
   /** Returns a topic's number of partitions, or 0 if that is unknown. */
   int partitionsOf(String topic);

@@ -3,8 +3,11 @@ package dev.almadia.cli.queues;
 
 import dev.almadia.cli.common.AdminCommand;
 import dev.almadia.cli.common.ExitCode;
+import dev.almadia.cli.search.FilterOptions;
+import dev.almadia.cli.search.SearchProgress;
 import dev.almadia.client.Admin;
 import dev.almadia.codec.text.ShellWords;
+import dev.almadia.v1.Filter;
 import dev.almadia.v1.ListDeadLettersRequest;
 import dev.almadia.v1.ListDeadLettersResponse;
 import picocli.CommandLine.Command;
@@ -18,6 +21,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "  almadia queues dead-letters mail",
       "  almadia queues dead-letters mail --limit 5000 -o jsonl",
+      "  almadia queues dead-letters mail --search timeout   # also in the reasons",
       ""
     })
 final class DeadLettersCommand extends AdminCommand {
@@ -26,23 +30,18 @@ final class DeadLettersCommand extends AdminCommand {
 
   @Mixin private Paging paging;
 
+  @Mixin private FilterOptions conditions;
+
   @Override
   protected int run(Admin admin) {
-    var all = ListDeadLettersResponse.newBuilder().setNextPageToken(paging.token);
-    do {
-      ListDeadLettersResponse page =
-          admin
-              .queues()
-              .deadLetters(
-                  ListDeadLettersRequest.newBuilder()
-                      .setGroup(group)
-                      .setPageSize(paging.nextSize(all.getDeadLettersCount()))
-                      .setPageToken(all.getNextPageToken())
-                      .build());
-      all.clearNextPageToken().mergeFrom(page);
-    } while (!all.getNextPageToken().isEmpty() && paging.nextSize(all.getDeadLettersCount()) > 0);
-    ListDeadLettersResponse list = all.build();
-    output().list(list, list.getDeadLettersList(), QueueTables.letters(list));
+    ListDeadLettersResponse list;
+    try (var progress = new SearchProgress(console, global.color, conditions.isSearch())) {
+      list = readPages(admin, progress);
+      progress.hide();
+      output().list(list, list.getDeadLettersList(), QueueTables.letters(list));
+      boolean _ = console.flush();
+      progress.summarize();
+    }
     Paging.sayIfMore(console, list.getNextPageToken());
     String name = ShellWords.quote(group);
     if (list.getDeadLettersCount() > 0) {
@@ -56,5 +55,26 @@ final class DeadLettersCommand extends AdminCommand {
               + " --dead-letter TOPIC");
     }
     return ExitCode.OK;
+  }
+
+  private ListDeadLettersResponse readPages(Admin admin, SearchProgress progress) {
+    var request = ListDeadLettersRequest.newBuilder().setGroup(group);
+    Filter filter = conditions.toFilter();
+    if (filter.getSerializedSize() > 0) {
+      FilterOptions.requireFeature(admin);
+      request.setFilter(filter);
+    }
+    var all = ListDeadLettersResponse.newBuilder().setNextPageToken(paging.token);
+    do {
+      request.setPageSize(paging.nextSize(all.getDeadLettersCount()));
+      ListDeadLettersResponse page =
+          admin.queues().deadLetters(request.setPageToken(all.getNextPageToken()).build());
+      all.clearNextPageToken().mergeFrom(page);
+      progress.add(page.getSearch());
+      progress.found(page.getDeadLettersCount());
+      progress.update();
+    } while (!all.getNextPageToken().isEmpty() && paging.nextSize(all.getDeadLettersCount()) > 0);
+    // The merged report would be that of the last page.
+    return all.clearSearch().build();
   }
 }

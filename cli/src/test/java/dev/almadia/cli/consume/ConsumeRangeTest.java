@@ -75,6 +75,12 @@ class ConsumeRangeTest {
   }
 
   @Test
+  void aSearchIsRefusedByBrokersThatWouldIgnoreIt() {
+    produceAt("10:00");
+    cli.run("consume orders --search x").refuses(ExitCode.PRECONDITION, "feature 'search'");
+  }
+
+  @Test
   void whoKnowsHowLateRecordsComeReadsNoFurther() {
     produceAt("10:00", "11:01", "10:07", "12:30", "10:59");
     assertThat(consume(hour("10:00", "11:00") + " --max-lateness 1h"))

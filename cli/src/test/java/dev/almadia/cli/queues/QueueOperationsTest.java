@@ -92,6 +92,24 @@ class QueueOperationsTest {
   }
 
   @Test
+  void lettersAreFoundByTheirRecordsAndReasons() {
+    CLUSTER.run("produce " + name + " --key-separator :", "k:{\"to\":\"ada\"}\n").succeeds();
+    IntStream.range(0, 4).forEach(i -> queue.reject(lease().getLease(), "cause-" + i));
+    await().until(() -> info().getDeadLetters() == 4);
+
+    for (String filter : List.of("--key k", "--key-prefix k", "--where to=ada", "--search CAUSE-3")) {
+      assertThat(out("queues dead-letters # -o jsonl " + filter).lines())
+          .as(filter)
+          .singleElement()
+          .asString()
+          .contains("cause-3");
+    }
+    assertThat(run("queues dead-letters # --where to=bob").succeeds().err())
+        .contains("searched 4 records, found 0", "skipped 3 values without JSON");
+    run("queues dead-letters # --where to").refuses(ExitCode.USAGE, "--where");
+  }
+
+  @Test
   void lettersArePagedAndTheirReasonsStayText() {
     rejectAll("no\n\u001b[2J\u009bgood");
 

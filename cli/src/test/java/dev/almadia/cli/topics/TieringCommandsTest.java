@@ -64,6 +64,9 @@ class TieringCommandsTest {
     assertThat(out(read + " -O -1")).isEqualTo("2=3,");
     assertThat(out(read + " -O @2020-01-01 -n 2")).isEqualTo("0=1,1=2,");
     assertThat(out(read + " --key-prefix a")).isEqualTo("0=1,2=3,");
+    Cli.Run found = run(read + " --key a --search 3").succeeds();
+    assertThat(found.out()).isEqualTo("2=3,");
+    assertThat(found.err()).contains("searched 3 records, found 1");
     run(read + " -p 1").refuses(ExitCode.NOT_FOUND, "partitions 0 to 0");
     // A segment can be read from the store before its leader has committed the upload.
     await()

@@ -66,6 +66,11 @@ public record ReadOptions(
     return direct && maxStaleness.isZero();
   }
 
+  /** Whether the filter has conditions that need the feature "search". */
+  boolean isSearch() {
+    return filter.toBuilder().clearKeyPrefix().clearHeaders().build().getSerializedSize() > 0;
+  }
+
   /** Copies these options into a request. */
   SubscribeRequest.Builder addTo(SubscribeRequest.Builder request) {
     request.setOnDataLoss(onDataLoss).setFilter(filter);

@@ -142,23 +142,28 @@ public final class SchemaClient {
    * two.
    */
   public List<DecodedRecord> decode(String topic, List<Record> records, String messageName) {
-    List<Record> all = List.copyOf(records);
+    return decode(
+        DecodeRequest.newBuilder()
+            .setTopic(topic)
+            .setMessageName(messageName)
+            .addAllRecords(records)
+            .build());
+  }
+
+  /** As {@link #decode(String, List)}, with all choices of the API, such as views. */
+  public List<DecodedRecord> decode(DecodeRequest request) {
+    List<Record> all = request.getRecordsList();
     List<DecodedRecord> decoded = new ArrayList<>();
     do {
       int from = decoded.size();
       int to = endOfPart(from, all.size(), i -> all.get(i).getSerializedSize());
-      decoded.addAll(decodePart(topic, all.subList(from, to), messageName));
+      decoded.addAll(decodePart(request, all.subList(from, to)));
     } while (decoded.size() < all.size());
     return List.copyOf(decoded);
   }
 
-  private List<DecodedRecord> decodePart(String topic, List<Record> part, String messageName) {
-    DecodeRequest request =
-        DecodeRequest.newBuilder()
-            .setTopic(topic)
-            .setMessageName(messageName)
-            .addAllRecords(part)
-            .build();
+  private List<DecodedRecord> decodePart(DecodeRequest whole, List<Record> part) {
+    DecodeRequest request = whole.toBuilder().clearRecords().addAllRecords(part).build();
     try {
       List<DecodedRecord> decoded =
           read(SchemaServiceGrpc.getDecodeMethod(), request).getRecordsList();

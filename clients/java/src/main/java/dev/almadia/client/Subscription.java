@@ -7,6 +7,7 @@ import dev.almadia.internal.v1.OpaqueSubscribedRecords;
 import dev.almadia.v1.DataLoss;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GoingAway;
+import dev.almadia.v1.SearchReport;
 import dev.almadia.v1.SubscribeProgress;
 import dev.almadia.v1.SubscribeRequest;
 import io.grpc.Status;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -89,6 +91,7 @@ public final class Subscription implements AutoCloseable {
 
   private boolean followsGrowth;
   private boolean followsLogStart;
+  private Consumer<SearchReport> searchListener = _ -> {};
 
   /** Volatile because another thread, such as a shutdown hook, may close the subscription. */
   private volatile boolean closed;
@@ -187,6 +190,17 @@ public final class Subscription implements AutoCloseable {
    */
   public Subscription followLogStart() {
     followsLogStart = true;
+    return this;
+  }
+
+  /**
+   * Passes on the reports of a search, during {@link #poll}. Each covers what no earlier one did,
+   * so add them up.
+   *
+   * @return this subscription
+   */
+  public Subscription onSearchReport(Consumer<SearchReport> listener) {
+    searchListener = listener;
     return this;
   }
 
@@ -342,6 +356,10 @@ public final class Subscription implements AutoCloseable {
           AlmadiaException.ofRead(status.asException(), "Subscribe", from.target().address()));
       return null;
     }
+    if (message.hasRecords() && !message.getRecords().hasSearch() && context.options().isSearch()) {
+      failed(from, notSearched(from));
+      return null;
+    }
     Chunk chunk = null;
     switch (message.getMessageCase()) {
       case RECORDS -> {
@@ -370,8 +388,21 @@ public final class Subscription implements AutoCloseable {
     return chunk;
   }
 
+  /** During an upgrade a stream may reach an older broker, which sends all records. */
+  private static AlmadiaException notSearched(SubscribeStream from) {
+    return AlmadiaException.local(
+        Status.Code.FAILED_PRECONDITION,
+        "The broker cannot search; finish the upgrade of the cluster",
+        Outcome.NOT_APPLIED,
+        "Subscribe",
+        from.target().address());
+  }
+
   private Chunk records(
       SubscribeStream from, SubscribedPartition of, OpaqueSubscribedRecords records) {
+    if (records.hasSearch()) {
+      searchListener.accept(records.getSearch());
+    }
     if (of.tombstones.hasMissed(
             of.nextOffset(),
             records.getLogStartOffset(),
@@ -410,6 +441,9 @@ public final class Subscription implements AutoCloseable {
   }
 
   private Chunk progress(SubscribeStream from, SubscribedPartition of, SubscribeProgress progress) {
+    if (progress.hasSearch()) {
+      searchListener.accept(progress.getSearch());
+    }
     of.heard();
     of.servedBy(progress.getServedBy());
     of.taken(progress.getNextOffset(), progress.getHighWatermark());

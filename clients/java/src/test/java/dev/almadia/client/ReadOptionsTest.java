@@ -14,6 +14,7 @@ import dev.almadia.v1.ReadConsistency;
 import dev.almadia.v1.SubscribeProgress;
 import dev.almadia.v1.SubscribeRequest;
 import dev.almadia.v1.SubscribeResponse;
+import dev.almadia.v1.SubscribedRecords;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -76,6 +77,25 @@ class ReadOptionsTest {
               .isEqualTo(ReadConsistency.READ_CONSISTENCY_BOUNDED_STALENESS);
           assertThat(request.getMaxStalenessMs()).isEqualTo(2_000);
         });
+  }
+
+  @Test
+  void aSearchFailsAtABrokerThatIgnoresIt() throws Exception {
+    var service =
+        new ConsumerServiceGrpc.ConsumerServiceImplBase() {
+          @Override
+          public void subscribe(SubscribeRequest request, StreamObserver<SubscribeResponse> out) {
+            var withoutReport = SubscribedRecords.newBuilder().setNextOffset(1);
+            out.onNext(SubscribeResponse.newBuilder().setRecords(withoutReport).build());
+          }
+        };
+    ReadOptions options =
+        ReadOptions.defaults().withFilter(Filter.newBuilder().setText("x").build());
+    try (var server = new ScriptedServer(service);
+        var client = new ManualClock().client(server);
+        var subscription = client.subscribe("t", List.of(new Stretch(0, 0, 9)), options)) {
+      assertThatThrownBy(() -> subscription.poll(HANG)).hasMessageContaining("cannot search");
+    }
   }
 
   @Test

@@ -21,12 +21,17 @@ final class RecordDecoding {
   private int heldBytes;
 
   RecordDecoding(Exchange exchange, Rpcs rpcs, String topic) {
+    this(exchange, rpcs, topic, false);
+  }
+
+  /** A search takes the parameter message even without ?decode. */
+  RecordDecoding(Exchange exchange, Rpcs rpcs, String topic, boolean isSearch) {
     this.exchange = exchange;
     this.rpcs = rpcs;
     isWanted = exchange.request().flag(PARAMETER, false);
     call = DecodeRequest.newBuilder().setTopic(topic);
     exchange.request().text("message").ifPresent(call::setMessageName);
-    if (call.hasMessageName() && !isWanted && exchange.request().text("encode").isEmpty()) {
+    if (call.hasMessageName() && !isWanted && !isSearch && exchange.request().text("encode").isEmpty()) {
       throw HttpFailure.invalid("parameter", "message", "needs the parameter decode");
     }
   }

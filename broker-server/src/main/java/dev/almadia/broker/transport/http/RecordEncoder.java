@@ -34,28 +34,34 @@ final class RecordEncoder implements ResponseStream.Encoder {
 
   private record Read(RecordJson.Source source, Record record) {}
 
+  /** The topic that the lines name, their framing, and their greatest number. */
+  record Output(String topic, StreamFormat format, long recordsMax) {}
+
   private final String topic;
+  private final RecordSelection selection;
   private final StreamFormat format;
   private final Cursor cursor;
   private final RecordDecoding decoding;
   private long recordsLeft;
   private String reportedId = "";
 
-  RecordEncoder(
-      String topic, StreamFormat format, Cursor cursor, long recordsMax, RecordDecoding decoding) {
+  RecordEncoder(Output output, Cursor cursor, RecordSelection selection, RecordDecoding decoding) {
+    this.selection = selection;
     this.decoding = decoding;
-    this.topic = topic;
-    this.format = format;
+    this.topic = output.topic();
+    this.format = output.format();
     this.cursor = cursor;
-    this.recordsLeft = recordsMax;
+    this.recordsLeft = output.recordsMax();
   }
 
   @Override
   public ResponseStream.Pieces encode(ByteString bytes) {
     OpaqueSubscribeResponse message = JsonMessages.parse(OpaqueSubscribeResponse.parser(), bytes);
     if (message.hasRecords()) {
+      selection.add(message.getRecords().getSearch());
       return new Lines(message.getRecords());
     }
+    selection.add(message.getProgress().getSearch());
     cursor.moveAfter(message);
     if (message.hasDataLoss()) {
       return ResponseStream.Pieces.of(
@@ -86,6 +92,7 @@ final class RecordEncoder implements ResponseStream.Encoder {
   public JsonObject summary() {
     JsonObject summary = new JsonObject();
     summary.addProperty("offsets", cursor.toString());
+    selection.summarize(summary);
     return summary;
   }
 
@@ -159,6 +166,14 @@ final class RecordEncoder implements ResponseStream.Encoder {
     }
 
     private @Nullable Read read() {
+      Read read = readAny();
+      while (read != null && !selection.keeps(read.record(), read.source().appendTimeMs())) {
+        read = readAny();
+      }
+      return read;
+    }
+
+    private @Nullable Read readAny() {
       while (index == batch.getRecordCount()) {
         if (!batches.hasNext()) {
           return null;

@@ -10,7 +10,10 @@ import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.SubscribeRequest;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +24,7 @@ import java.util.stream.Stream;
 /** Serves /v1/topics/TOPIC/records: records without base64 and batches. Steps of the exchange. */
 final class RecordRoutes {
   private static final Pattern PATH = Pattern.compile("/v1/topics/([^/]+)/(records|latest)/?");
-  private static final Pattern AGO = Pattern.compile("@-([0-9]{1,9})([smhd])");
+  private static final String DURATION = "[0-9]{1,9}[smhd]";
   private static final List<String> READ_PARAMETERS =
       List.of(
           "from",
@@ -30,6 +33,11 @@ final class RecordRoutes {
           "follow",
           "count",
           "partition",
+          "max-lateness",
+          "time-zone",
+          "key",
+          "search",
+          "where",
           "key-prefix",
           "header",
           "on-data-loss",
@@ -69,29 +77,70 @@ final class RecordRoutes {
 
   private static void read(Exchange exchange, Rpcs rpcs, String topic) {
     Request request = exchange.request();
+    ZoneId zone = zone(request.text("time-zone").orElse("UTC"));
+    Position from = position("from", request.text("from").orElse("start"), zone);
+    Position to = position("to", request.text("to").orElse("end"), zone);
+    RecordSelection selection = new RecordSelection(request, from, to);
+    Position stop = stop(request, to, selection.isByTime());
     SubscribeRequest.Builder subscription =
         SubscribeRequest.newBuilder()
             .setTopic(topic)
-            .setStart(position("from", request.text("from").orElse("start")))
+            .setStart(from)
+            .setFilter(selection.filter())
             .setOnDataLoss(onDataLoss(request.text("on-data-loss").orElse("fail")));
     if (!request.flag("follow", false) || request.text("to").isPresent()) {
-      subscription.setStop(position("to", request.text("to").orElse("end")));
+      subscription.setStop(stop);
     }
     subscription.addAllPartitions(partitions(request));
-    subscription
-        .getFilterBuilder()
-        .setKeyPrefix(request.bytes("key-prefix").orElse(ByteString.EMPTY))
-        .addAllHeaders(headers(request));
     long count =
         request
             .text("count")
             .map(text -> Request.number("count", text, 1, Long.MAX_VALUE))
             .orElse(Long.MAX_VALUE);
-    RecordDecoding decoding = new RecordDecoding(exchange, rpcs, topic);
+    RecordDecoding decoding = new RecordDecoding(exchange, rpcs, topic, RecordSelection.isSearch(request));
     new ResumableSubscription(exchange, rpcs, subscription.build())
         .start(
             request.text("offsets").orElse(""),
-            cursor -> new RecordEncoder(topic, StreamFormat.of(request), cursor, count, decoding));
+            cursor -> new RecordEncoder(new RecordEncoder.Output(topic, StreamFormat.of(request), count), cursor, selection, decoding));
+  }
+
+  /** Records are not sorted by timestamp, so the last one of a time range may be anywhere. */
+  private static Position stop(Request request, Position to, boolean isByTime) {
+    String lateness = request.text("max-lateness").orElse(null);
+    if (!isByTime || !to.hasTimestampMs()) {
+      if (lateness != null && !(isByTime && request.text("to").orElse("").equals("@now"))) {
+        throw HttpFailure.invalid("parameter", "max-lateness", "needs times in from and to");
+      }
+      return to;
+    }
+    if (lateness == null) {
+      return Position.newBuilder().setLatest(Latest.getDefaultInstance()).build();
+    }
+    if (!lateness.matches(DURATION)) {
+      throw HttpFailure.invalid("max-lateness", lateness, "must be a time such as 0s, 5m or 1h");
+    }
+    return to.toBuilder().setTimestampMs(to.getTimestampMs() + millis(lateness)).build();
+  }
+
+  private static long millis(String duration) {
+    return Duration.parse((duration.endsWith("d") ? "P" : "PT") + duration).toMillis();
+  }
+
+  private static ZoneId zone(String text) {
+    try {
+      return ZoneId.of(text);
+    } catch (DateTimeException e) {
+      throw HttpFailure.invalid(
+          "time-zone",
+          text,
+          "must be a zone such as Europe/Madrid or +01:00; write a plus sign as %2B");
+    }
+  }
+
+  private static Instant time(String text, ZoneId zone) {
+    Instant utc = TimestampParser.parse(text, ZoneOffset.UTC);
+    boolean namesZone = utc.equals(TimestampParser.parse(text, ZoneOffset.ofHours(-1)));
+    return namesZone ? utc : utc.atZone(ZoneOffset.UTC).withZoneSameLocal(zone).toInstant();
   }
 
   static List<Integer> partitions(Request request) {
@@ -129,9 +178,8 @@ final class RecordRoutes {
     return headers;
   }
 
-  private static Position position(String name, String text) {
+  private static Position position(String name, String text, ZoneId zone) {
     Position.Builder position = Position.newBuilder();
-    Matcher ago = AGO.matcher(text);
     if (text.equals("start")) {
       position.setEarliest(Earliest.getDefaultInstance());
     } else if (text.equals("end") || text.equals("@now")) {
@@ -140,14 +188,12 @@ final class RecordRoutes {
       position.setOffset(Long.parseLong(text));
     } else if (text.matches("-[0-9]{1,18}")) {
       position.setTailRecords(-Long.parseLong(text));
-    } else if (ago.matches()) {
-      Duration age =
-          Duration.parse((text.endsWith("d") ? "P" : "PT") + ago.group(1) + ago.group(2));
-      position.setTimestampMs(Math.max(0, System.currentTimeMillis() - age.toMillis()));
+    } else if (text.matches("@-" + DURATION)) {
+      position.setTimestampMs(Math.max(0, System.currentTimeMillis() - millis(text.substring(2))));
     } else if (text.startsWith("@")) {
       try {
         position.setTimestampMs(
-            TimestampParser.parse(text.substring(1), ZoneOffset.UTC).toEpochMilli());
+            time(text.substring(1), zone).toEpochMilli());
       } catch (IllegalArgumentException | ArithmeticException e) {
         throw HttpFailure.invalid(
             name,

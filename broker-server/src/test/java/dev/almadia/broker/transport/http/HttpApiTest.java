@@ -483,6 +483,49 @@ class HttpApiTest {
   }
 
   @Test
+  void aTimeRangeSelectsByTimestampAtBothEnds() throws Exception {
+    String path = topic("times", 1);
+    call(
+        "POST" + path,
+        json("[{value:a,timestamp:'2020-01-01T10:00Z'},{value:b,timestamp:'2020-01-01T11:00Z'},{value:c,timestamp:'2020-01-01T09:00Z'},{value:d,timestamp:'2020-01-01T10:30Z'}]")
+            .toString(),
+        LINES);
+    String hour = path + "?from=@2020-01-01T10:00&to=@2020-01-01T11:00";
+
+    assertThat(read(hour)).containsExactly("a", "d");
+    assertThat(read(hour + "&decode&offsets=0:1")).containsExactly("d");
+    assertThat(read(hour + "&search=d")).containsExactly("d");
+    assertThat(read(hour + "&search=c")).isEmpty();
+    assertThat(read(hour + "&time-zone=Europe/Madrid")).containsExactly("c");
+    assertThat(read(hour + "&max-lateness=0s")).containsExactly("a");
+    assertThat(call("GET" + path + "?to=@2020-01-01T11:00", "").lines())
+        .as("one time alone is a position, at which a program can continue")
+        .hasSize(2)
+        .endsWith("{\"end\":{\"offsets\":\"0:1\"}}");
+  }
+
+  @Test
+  void aSearchEndsWithItsReport() throws Exception {
+    String path = topic("search", 1);
+    assertThat(call("GET" + path + "?where=total", "").text()).contains("INVALID_ARGUMENT");
+    call(
+        "POST" + path,
+        json("[{key:k,value:Refund},{key:k2,value:{total:5}},{value:{total:50}}]").toString(),
+        LINES);
+
+    assertThat(read(path + "?key=k")).containsExactly("Refund");
+    assertThat(read(path + "?search=refund")).containsExactly("Refund");
+    assertThat(call("GET" + path + "?where=total%3E9", "").lines())
+        .hasSize(2)
+        .endsWith(
+            "{\"end\":{\"offsets\":\"0:3\",\"search\":{\"records\":3,"
+                + "\"warnings\":[\"the search skipped 1 value without JSON\"]}}}");
+    for (String wrong : List.of("search=", "search=a&time-zone=Mars", "max-lateness=1h")) {
+      assertThat(call("GET" + path + "?" + wrong, "").text()).as(wrong).contains("INVALID_ARGUMENT");
+    }
+  }
+
+  @Test
   void eventsResumeAfterAnyRecordAndBeforeTheFirst() throws Exception {
     String path = topic("events", 2);
     String startId;

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.broker.transport.http;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.almadia.broker.partition.core.search.Search;
+import dev.almadia.codec.text.SearchTotals;
+import dev.almadia.v1.DecodedRecord;
+import dev.almadia.v1.Filter;
+import dev.almadia.v1.Position;
+import dev.almadia.v1.Record;
+import dev.almadia.v1.SearchReport;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The conditions of a read, and the report of its search. Steps of the exchange only.
+ *
+ * <p>A search leaves its times to the partitions' leaders. A plain time range is checked here,
+ * because it must work during an upgrade, when a leader may be unable to search.
+ */
+final class RecordSelection {
+  private final Filter filter;
+  private final boolean isByTime;
+  private final @Nullable Search localTimes;
+  private final SearchTotals totals = new SearchTotals();
+
+  RecordSelection(Request request, Position from, Position to) {
+    boolean isSearch = isSearch(request);
+    isByTime = isSearch || (from.hasTimestampMs() && request.text("to").orElse("").startsWith("@"));
+    Filter.Builder times = Filter.newBuilder();
+    if (isByTime && from.hasTimestampMs()) {
+      times.setFromTimeMs(from.getTimestampMs());
+    }
+    if (isByTime && to.hasTimestampMs()) {
+      times.setToTimeMs(to.getTimestampMs());
+    }
+    Filter.Builder conditions =
+        Filter.newBuilder()
+            .setKeyPrefix(request.bytes("key-prefix").orElse(ByteString.EMPTY))
+            .addAllHeaders(RecordRoutes.headers(request));
+    if (isSearch) {
+      request.bytes("key").ifPresent(conditions::setKey);
+      conditions
+          .setText(condition(request, "search"))
+          .setWhere(condition(request, "where"))
+          .setTimeZone(request.text("time-zone").orElse(""))
+          .setMessageName(request.text("message").orElse(""))
+          .mergeFrom(times.build());
+    }
+    filter = conditions.build();
+    localTimes =
+        isByTime && !isSearch
+            ? new Search(times.build(), _ -> DecodedRecord.getDefaultInstance())
+            : null;
+  }
+
+  static boolean isSearch(Request request) {
+    return Stream.of("key", "search", "where").anyMatch(name -> request.bytes(name).isPresent());
+  }
+
+  private static String condition(Request request, String name) {
+    ByteString bytes = request.bytes(name).orElse(null);
+    if (bytes != null && (bytes.isEmpty() || !bytes.isValidUtf8())) {
+      throw HttpFailure.invalid(name, bytes.toStringUtf8(), "must be UTF-8, and not empty");
+    }
+    return bytes == null ? "" : bytes.toStringUtf8();
+  }
+
+  /** The filter of the subscription. */
+  Filter filter() {
+    return filter;
+  }
+
+  /** Whether the times of from and to select by timestamp. Otherwise they are only positions. */
+  boolean isByTime() {
+    return isByTime;
+  }
+
+  /** Whether a record that the subscription has sent belongs in the response. */
+  boolean keeps(Record record, long appendTimeMs) {
+    return localTimes == null || localTimes.matches(record, appendTimeMs);
+  }
+
+  void add(SearchReport report) {
+    totals.add(report);
+  }
+
+  /** Adds the report of a search to the response's last message. */
+  void summarize(JsonObject summary) {
+    if (Search.isSearch(filter)) {
+      JsonObject search = new JsonObject();
+      search.addProperty("records", totals.report().getRecords());
+      JsonArray warnings = new JsonArray();
+      totals.warnings().forEach(warnings::add);
+      search.add("warnings", warnings);
+      summary.add("search", search);
+    }
+  }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.almadia.codec.text;
+
+import dev.almadia.v1.SearchReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.TreeMap;
+
+/** Adds up the reports of one search, and says what it could not look into. One thread. */
+public final class SearchTotals {
+  private final SearchReport.Builder sum = SearchReport.newBuilder();
+
+  /** Adds a report. */
+  public void add(SearchReport report) {
+    sum.setRecords(sum.getRecords() + report.getRecords())
+        .setBytes(sum.getBytes() + report.getBytes())
+        .setUndecodedRecords(sum.getUndecodedRecords() + report.getUndecodedRecords())
+        .setBinaryRecords(sum.getBinaryRecords() + report.getBinaryRecords())
+        .setJsonValues(sum.getJsonValues() + report.getJsonValues())
+        .setNotJsonValues(sum.getNotJsonValues() + report.getNotJsonValues())
+        .setUncomparedValues(sum.getUncomparedValues() + report.getUncomparedValues());
+    report
+        .getValuesWithFieldMap()
+        .forEach(
+            (field, values) ->
+                sum.putValuesWithField(field, sum.getValuesWithFieldOrDefault(field, 0) + values));
+  }
+
+  /** Returns the sum of the reports. */
+  public SearchReport report() {
+    return sum.build();
+  }
+
+  /** Returns one sentence for each reason why the search may have missed a record. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    note(warnings, sum.getUndecodedRecords(), "could not decode %s", "record");
+    note(warnings, sum.getBinaryRecords(), "may have missed text in %s with binary data", "record");
+    note(warnings, sum.getNotJsonValues(), "skipped %s without JSON", "value");
+    note(
+        warnings,
+        sum.getUncomparedValues(),
+        "skipped %s whose field cannot be compared with the number or time",
+        "value");
+    new TreeMap<>(sum.getValuesWithFieldMap())
+        .forEach((field, values) -> {
+          if (values == 0 && sum.getJsonValues() > 0) {
+            warnings.add("no searched value has the field '" + field + "'");
+          }
+        });
+    return warnings;
+  }
+
+  private static void note(List<String> warnings, long count, String format, String thing) {
+    if (count > 0) {
+      String things = String.format(Locale.ROOT, "%,d %s%s", count, thing, count == 1 ? "" : "s");
+      warnings.add("the search " + format.replace("%s", things));
+    }
+  }
+}
