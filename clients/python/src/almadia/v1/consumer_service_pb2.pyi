@@ -59,7 +59,7 @@ class FetchRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[_record_pb2.Position, _Mapping]] = ..., max_records: _Optional[int] = ..., max_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., accept_codecs: _Optional[_Iterable[_Union[_record_pb2.Codec, str]]] = ..., filter: _Optional[_Union[_record_pb2.Filter, _Mapping]] = ..., end_offset: _Optional[int] = ..., min_offset: _Optional[int] = ..., consistency: _Optional[_Union[_record_pb2.ReadConsistency, str]] = ..., max_staleness_ms: _Optional[int] = ...) -> None: ...
 
 class FetchResponse(_message.Message):
-    __slots__ = ["batches", "compacted_before", "deletes_removed_before", "empty_reason", "high_watermark", "hint", "log_start_offset", "next_offset", "served_by", "staleness_ms"]
+    __slots__ = ["batches", "compacted_before", "deletes_removed_before", "empty_reason", "high_watermark", "hint", "log_start_offset", "next_offset", "search", "served_by", "staleness_ms"]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     COMPACTED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     DELETES_REMOVED_BEFORE_FIELD_NUMBER: _ClassVar[int]
@@ -68,6 +68,7 @@ class FetchResponse(_message.Message):
     HINT_FIELD_NUMBER: _ClassVar[int]
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    SEARCH_FIELD_NUMBER: _ClassVar[int]
     SERVED_BY_FIELD_NUMBER: _ClassVar[int]
     STALENESS_MS_FIELD_NUMBER: _ClassVar[int]
     batches: _containers.RepeatedCompositeFieldContainer[_record_pb2.StoredBatch]
@@ -78,9 +79,10 @@ class FetchResponse(_message.Message):
     hint: _record_pb2.RoutingHint
     log_start_offset: int
     next_offset: int
+    search: _record_pb2.SearchReport
     served_by: int
     staleness_ms: int
-    def __init__(self, batches: _Optional[_Iterable[_Union[_record_pb2.StoredBatch, _Mapping]]] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., empty_reason: _Optional[_Union[EmptyReason, str]] = ..., hint: _Optional[_Union[_record_pb2.RoutingHint, _Mapping]] = ..., served_by: _Optional[int] = ..., staleness_ms: _Optional[int] = ..., compacted_before: _Optional[int] = ..., deletes_removed_before: _Optional[int] = ...) -> None: ...
+    def __init__(self, batches: _Optional[_Iterable[_Union[_record_pb2.StoredBatch, _Mapping]]] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., empty_reason: _Optional[_Union[EmptyReason, str]] = ..., hint: _Optional[_Union[_record_pb2.RoutingHint, _Mapping]] = ..., served_by: _Optional[int] = ..., staleness_ms: _Optional[int] = ..., compacted_before: _Optional[int] = ..., deletes_removed_before: _Optional[int] = ..., search: _Optional[_Union[_record_pb2.SearchReport, _Mapping]] = ...) -> None: ...
 
 class FetchedPartition(_message.Message):
     __slots__ = ["failure", "index", "response"]
@@ -171,13 +173,14 @@ class ResolvedOffset(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., failure: _Optional[_Union[_record_pb2.Failure, _Mapping]] = ..., added: bool = ..., log_end_offset: _Optional[int] = ...) -> None: ...
 
 class SubscribeProgress(_message.Message):
-    __slots__ = ["caught_up", "done", "high_watermark", "next_offset", "partition", "partitions", "served_by"]
+    __slots__ = ["caught_up", "done", "high_watermark", "next_offset", "partition", "partitions", "search", "served_by"]
     CAUGHT_UP_FIELD_NUMBER: _ClassVar[int]
     DONE_FIELD_NUMBER: _ClassVar[int]
     HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    SEARCH_FIELD_NUMBER: _ClassVar[int]
     SERVED_BY_FIELD_NUMBER: _ClassVar[int]
     caught_up: bool
     done: bool
@@ -185,8 +188,9 @@ class SubscribeProgress(_message.Message):
     next_offset: int
     partition: int
     partitions: int
+    search: _record_pb2.SearchReport
     served_by: int
-    def __init__(self, partition: _Optional[int] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., caught_up: bool = ..., done: bool = ..., served_by: _Optional[int] = ..., partitions: _Optional[int] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., caught_up: bool = ..., done: bool = ..., served_by: _Optional[int] = ..., partitions: _Optional[int] = ..., search: _Optional[_Union[_record_pb2.SearchReport, _Mapping]] = ...) -> None: ...
 
 class SubscribeRequest(_message.Message):
     __slots__ = ["accept_codecs", "consistency", "filter", "follow_growth", "max_staleness_ms", "on_data_loss", "partitions", "progress_interval_ms", "start", "start_offsets", "stop", "stop_offsets", "topic"]
@@ -231,7 +235,7 @@ class SubscribeResponse(_message.Message):
     def __init__(self, records: _Optional[_Union[SubscribedRecords, _Mapping]] = ..., progress: _Optional[_Union[SubscribeProgress, _Mapping]] = ..., going_away: _Optional[_Union[_record_pb2.GoingAway, _Mapping]] = ..., data_loss: _Optional[_Union[_record_pb2.DataLoss, _Mapping]] = ...) -> None: ...
 
 class SubscribedRecords(_message.Message):
-    __slots__ = ["batches", "compacted_before", "deletes_removed_before", "high_watermark", "log_start_offset", "next_offset", "partition", "served_by", "staleness_ms"]
+    __slots__ = ["batches", "compacted_before", "deletes_removed_before", "high_watermark", "log_start_offset", "next_offset", "partition", "search", "served_by", "staleness_ms"]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     COMPACTED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     DELETES_REMOVED_BEFORE_FIELD_NUMBER: _ClassVar[int]
@@ -239,6 +243,7 @@ class SubscribedRecords(_message.Message):
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    SEARCH_FIELD_NUMBER: _ClassVar[int]
     SERVED_BY_FIELD_NUMBER: _ClassVar[int]
     STALENESS_MS_FIELD_NUMBER: _ClassVar[int]
     batches: _containers.RepeatedCompositeFieldContainer[_record_pb2.StoredBatch]
@@ -248,9 +253,10 @@ class SubscribedRecords(_message.Message):
     log_start_offset: int
     next_offset: int
     partition: int
+    search: _record_pb2.SearchReport
     served_by: int
     staleness_ms: int
-    def __init__(self, partition: _Optional[int] = ..., batches: _Optional[_Iterable[_Union[_record_pb2.StoredBatch, _Mapping]]] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., served_by: _Optional[int] = ..., staleness_ms: _Optional[int] = ..., compacted_before: _Optional[int] = ..., deletes_removed_before: _Optional[int] = ..., log_start_offset: _Optional[int] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., batches: _Optional[_Iterable[_Union[_record_pb2.StoredBatch, _Mapping]]] = ..., next_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ..., served_by: _Optional[int] = ..., staleness_ms: _Optional[int] = ..., compacted_before: _Optional[int] = ..., deletes_removed_before: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., search: _Optional[_Union[_record_pb2.SearchReport, _Mapping]] = ...) -> None: ...
 
 class EmptyReason(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()

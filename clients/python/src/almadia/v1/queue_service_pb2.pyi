@@ -152,24 +152,28 @@ class LeasedRecord(_message.Message):
     def __init__(self, lease: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., delivery_count: _Optional[int] = ..., record: _Optional[_Union[_record_pb2.Record, _Mapping]] = ..., crc32c: _Optional[int] = ..., last_delivery: bool = ..., isolated: bool = ...) -> None: ...
 
 class ListDeadLettersRequest(_message.Message):
-    __slots__ = ["group", "page_size", "page_token"]
+    __slots__ = ["filter", "group", "page_size", "page_token"]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    filter: _record_pb2.Filter
     group: str
     page_size: int
     page_token: str
-    def __init__(self, group: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., filter: _Optional[_Union[_record_pb2.Filter, _Mapping]] = ...) -> None: ...
 
 class ListDeadLettersResponse(_message.Message):
-    __slots__ = ["dead_letter_topic", "dead_letters", "next_page_token"]
+    __slots__ = ["dead_letter_topic", "dead_letters", "next_page_token", "search"]
     DEAD_LETTERS_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTER_TOPIC_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    SEARCH_FIELD_NUMBER: _ClassVar[int]
     dead_letter_topic: str
     dead_letters: _containers.RepeatedCompositeFieldContainer[DeadLetter]
     next_page_token: str
-    def __init__(self, dead_letter_topic: _Optional[str] = ..., dead_letters: _Optional[_Iterable[_Union[DeadLetter, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+    search: _record_pb2.SearchReport
+    def __init__(self, dead_letter_topic: _Optional[str] = ..., dead_letters: _Optional[_Iterable[_Union[DeadLetter, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., search: _Optional[_Union[_record_pb2.SearchReport, _Mapping]] = ...) -> None: ...
 
 class ListJobsRequest(_message.Message):
     __slots__ = ["group", "only_failed", "page_size", "page_token", "partition", "state", "topic"]

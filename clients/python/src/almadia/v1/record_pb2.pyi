@@ -18,6 +18,12 @@ ON_DATA_LOSS_UNSPECIFIED: OnDataLoss
 READ_CONSISTENCY_BOUNDED_STALENESS: ReadConsistency
 READ_CONSISTENCY_LEADER: ReadConsistency
 READ_CONSISTENCY_UNSPECIFIED: ReadConsistency
+VIEW_INTEGER: View
+VIEW_MESSAGE_PACK: View
+VIEW_PROTOBUF: View
+VIEW_SCHEMA: View
+VIEW_STORED: View
+VIEW_UNSPECIFIED: View
 WRITE_OUTCOME_APPLIED: WriteOutcome
 WRITE_OUTCOME_DUPLICATE: WriteOutcome
 WRITE_OUTCOME_NOT_APPLIED: WriteOutcome
@@ -73,12 +79,30 @@ class Failure(_message.Message):
     def __init__(self, code: _Optional[int] = ..., reason: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class Filter(_message.Message):
-    __slots__ = ["headers", "key_prefix"]
+    __slots__ = ["from_time_ms", "headers", "key", "key_prefix", "key_view", "message_name", "text", "time_zone", "to_time_ms", "value_view", "where"]
+    FROM_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     HEADERS_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     KEY_PREFIX_FIELD_NUMBER: _ClassVar[int]
+    KEY_VIEW_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    TO_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    VALUE_VIEW_FIELD_NUMBER: _ClassVar[int]
+    WHERE_FIELD_NUMBER: _ClassVar[int]
+    from_time_ms: int
     headers: _containers.RepeatedCompositeFieldContainer[Header]
+    key: bytes
     key_prefix: bytes
-    def __init__(self, key_prefix: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[Header, _Mapping]]] = ...) -> None: ...
+    key_view: View
+    message_name: str
+    text: str
+    time_zone: str
+    to_time_ms: int
+    value_view: View
+    where: str
+    def __init__(self, key_prefix: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[Header, _Mapping]]] = ..., key: _Optional[bytes] = ..., text: _Optional[str] = ..., where: _Optional[str] = ..., time_zone: _Optional[str] = ..., from_time_ms: _Optional[int] = ..., to_time_ms: _Optional[int] = ..., key_view: _Optional[_Union[View, str]] = ..., value_view: _Optional[_Union[View, str]] = ..., message_name: _Optional[str] = ...) -> None: ...
 
 class GoingAway(_message.Message):
     __slots__ = ["endpoints", "grace_ms", "reason"]
@@ -174,6 +198,33 @@ class RoutingHint(_message.Message):
     term: int
     def __init__(self, leader_broker_id: _Optional[int] = ..., endpoint: _Optional[str] = ..., term: _Optional[int] = ...) -> None: ...
 
+class SearchReport(_message.Message):
+    __slots__ = ["binary_records", "bytes", "json_values", "not_json_values", "records", "uncompared_values", "undecoded_records", "values_with_field"]
+    class ValuesWithFieldEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: int
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    BINARY_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    JSON_VALUES_FIELD_NUMBER: _ClassVar[int]
+    NOT_JSON_VALUES_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_FIELD_NUMBER: _ClassVar[int]
+    UNCOMPARED_VALUES_FIELD_NUMBER: _ClassVar[int]
+    UNDECODED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    VALUES_WITH_FIELD_FIELD_NUMBER: _ClassVar[int]
+    binary_records: int
+    bytes: int
+    json_values: int
+    not_json_values: int
+    records: int
+    uncompared_values: int
+    undecoded_records: int
+    values_with_field: _containers.ScalarMap[str, int]
+    def __init__(self, records: _Optional[int] = ..., bytes: _Optional[int] = ..., undecoded_records: _Optional[int] = ..., binary_records: _Optional[int] = ..., json_values: _Optional[int] = ..., not_json_values: _Optional[int] = ..., uncompared_values: _Optional[int] = ..., values_with_field: _Optional[_Mapping[str, int]] = ...) -> None: ...
+
 class SequenceRange(_message.Message):
     __slots__ = ["duplicate_count", "first_sequence", "last_sequence", "record_count"]
     DUPLICATE_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -222,6 +273,9 @@ class Codec(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
 
 class OnDataLoss(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+
+class View(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
 
 class ReadConsistency(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -49,16 +49,20 @@ class CheckCompatibilityResponse(_message.Message):
     def __init__(self, compatible: bool = ..., conflicts: _Optional[_Iterable[str]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class DecodeRequest(_message.Message):
-    __slots__ = ["include_defaults", "message_name", "records", "topic"]
+    __slots__ = ["include_defaults", "key_view", "message_name", "records", "topic", "value_view"]
     INCLUDE_DEFAULTS_FIELD_NUMBER: _ClassVar[int]
+    KEY_VIEW_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    VALUE_VIEW_FIELD_NUMBER: _ClassVar[int]
     include_defaults: bool
+    key_view: _record_pb2.View
     message_name: str
     records: _containers.RepeatedCompositeFieldContainer[_record_pb2.Record]
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ..., include_defaults: bool = ..., message_name: _Optional[str] = ...) -> None: ...
+    value_view: _record_pb2.View
+    def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[_record_pb2.Record, _Mapping]]] = ..., include_defaults: bool = ..., message_name: _Optional[str] = ..., key_view: _Optional[_Union[_record_pb2.View, str]] = ..., value_view: _Optional[_Union[_record_pb2.View, str]] = ...) -> None: ...
 
 class DecodeResponse(_message.Message):
     __slots__ = ["records"]
