@@ -175,7 +175,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
           "--from-store counts the last records in each partition; leave out -n, or name one with -p");
     }
     RestoredTopic read =
-        store.run(topics.get(0), wanted, partitions, choices.toOptions(filter).filter(), progress, lookup -> new Lines(lookup, progress));
+        store.run(topics.get(0), wanted, partitions, filter, progress, lookup -> new Lines(lookup, progress));
     RestoredTopics.sayHistories(read.getHistory(), read.getHistoriesList(), console);
     return RestoredTopics.exitCode(List.of(read), console);
   }
@@ -292,7 +292,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
   private int readRange(Filter filter, SearchProgress progress) {
     reading.checkUnused();
     // A search that only waited for new records would look as if nothing matched.
-    untilEnd |= conditions.isSearch() && range == null && !follow;
+    untilEnd |= Search.isSearch(filter) && range == null && !follow;
     String unnamed = untilEnd ? "start" : "end";
     OffsetRange asked = OffsetRange.parse(range == null ? unnamed : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {

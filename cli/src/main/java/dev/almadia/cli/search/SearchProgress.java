@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.search;
 
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Progress;
 import dev.almadia.cli.text.Units;
-import dev.almadia.codec.text.SearchTotals;
+import dev.almadia.codec.text.SearchWarnings;
 import dev.almadia.v1.SearchReport;
 
 /**
@@ -19,7 +20,7 @@ public final class SearchProgress implements AutoCloseable {
   private final Console console;
   private final Progress line;
   private final boolean isSearch;
-  private SearchTotals totals = new SearchTotals();
+  private SearchReport totals = SearchReport.getDefaultInstance();
   private long matches;
   private long offsets;
   private long passedOffsets;
@@ -37,7 +38,7 @@ public final class SearchProgress implements AutoCloseable {
             console,
             color,
             new Progress.Work(
-                "search", -1, "records", () -> totals.report().getRecords(), this::details));
+                "search", -1, "records", () -> totals.getRecords(), this::details));
   }
 
   private String details() {
@@ -46,13 +47,12 @@ public final class SearchProgress implements AutoCloseable {
   }
 
   public synchronized void add(SearchReport report) {
-    totals.add(report);
+    totals = Search.add(totals, report);
   }
 
   /** Takes a report that covers the whole search so far. */
   public synchronized void set(SearchReport whole) {
-    totals = new SearchTotals();
-    totals.add(whole);
+    totals = whole;
   }
 
   /** Adds to the number of offsets that the whole search covers. */
@@ -88,14 +88,14 @@ public final class SearchProgress implements AutoCloseable {
 
   /** Says what was searched so far, unless the last summary did. The line is not drawn again. */
   public synchronized void summarize() {
-    long records = totals.report().getRecords();
+    long records = totals.getRecords();
     if (!isSearch || records == summarizedRecords) {
       return;
     }
     hide();
     summarizedRecords = records;
     console.say("searched " + Units.records(records) + ", found " + Units.count(matches));
-    totals.warnings().forEach(warning -> console.say("almadia: " + warning));
+    SearchWarnings.of(totals).forEach(warning -> console.say("almadia: " + warning));
   }
 
   @Override

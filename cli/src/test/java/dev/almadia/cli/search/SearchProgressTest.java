@@ -67,7 +67,7 @@ class SearchProgressTest {
         .containsExactly(
             "searched 10 records, found 0",
             "almadia: the search could not decode 2 records",
-            "almadia: the search may have missed text in 4 records with binary data",
+            "almadia: the search may have missed a match in 4 records with binary data",
             "almadia: the search skipped 2 values whose field cannot be compared with the number or time",
             "almadia: no searched value has the field 'b'");
   }

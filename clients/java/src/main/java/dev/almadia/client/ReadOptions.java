@@ -5,6 +5,7 @@ import dev.almadia.v1.Filter;
 import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.ReadConsistency;
 import dev.almadia.v1.SubscribeRequest;
+import dev.almadia.v1.View;
 import java.time.Duration;
 
 /**
@@ -68,7 +69,14 @@ public record ReadOptions(
 
   /** Whether the filter has conditions that need the feature "search". */
   boolean isSearch() {
-    return filter.toBuilder().clearKeyPrefix().clearHeaders().build().getSerializedSize() > 0;
+    boolean hasKeyView =
+        filter.getKeyView() != View.VIEW_UNSPECIFIED && filter.getKeyView() != View.VIEW_STORED;
+    return filter.hasKey()
+        || !filter.getText().isEmpty()
+        || !filter.getWhere().isEmpty()
+        || filter.hasFromTimeMs()
+        || filter.hasToTimeMs()
+        || (hasKeyView && !filter.getKeyPrefix().isEmpty());
   }
 
   /** Copies these options into a request. */

@@ -91,7 +91,7 @@ public final class Subscription implements AutoCloseable {
 
   private boolean followsGrowth;
   private boolean followsLogStart;
-  private Consumer<SearchReport> searchListener = _ -> {};
+  private Consumer<SearchReport> searchListener = report -> {};
 
   /** Volatile because another thread, such as a shutdown hook, may close the subscription. */
   private volatile boolean closed;

@@ -5,7 +5,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.partition.core.search.Search;
-import dev.almadia.codec.text.SearchTotals;
+import dev.almadia.codec.text.SearchWarnings;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.Position;
@@ -24,7 +24,7 @@ final class RecordSelection {
   private final Filter filter;
   private final boolean isByTime;
   private final @Nullable Search localTimes;
-  private final SearchTotals totals = new SearchTotals();
+  private SearchReport totals = SearchReport.getDefaultInstance();
 
   RecordSelection(Request request, Position from, Position to) {
     boolean isSearch = isSearch(request);
@@ -84,16 +84,16 @@ final class RecordSelection {
   }
 
   void add(SearchReport report) {
-    totals.add(report);
+    totals = Search.add(totals, report);
   }
 
   /** Adds the report of a search to the response's last message. */
   void summarize(JsonObject summary) {
     if (Search.isSearch(filter)) {
       JsonObject search = new JsonObject();
-      search.addProperty("records", totals.report().getRecords());
+      search.addProperty("records", totals.getRecords());
       JsonArray warnings = new JsonArray();
-      totals.warnings().forEach(warnings::add);
+      SearchWarnings.of(totals).forEach(warnings::add);
       search.add("warnings", warnings);
       summary.add("search", search);
     }

@@ -7,36 +7,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
 
-/** Adds up the reports of one search, and says what it could not look into. One thread. */
-public final class SearchTotals {
-  private final SearchReport.Builder sum = SearchReport.newBuilder();
-
-  /** Adds a report. */
-  public void add(SearchReport report) {
-    sum.setRecords(sum.getRecords() + report.getRecords())
-        .setBytes(sum.getBytes() + report.getBytes())
-        .setUndecodedRecords(sum.getUndecodedRecords() + report.getUndecodedRecords())
-        .setBinaryRecords(sum.getBinaryRecords() + report.getBinaryRecords())
-        .setJsonValues(sum.getJsonValues() + report.getJsonValues())
-        .setNotJsonValues(sum.getNotJsonValues() + report.getNotJsonValues())
-        .setUncomparedValues(sum.getUncomparedValues() + report.getUncomparedValues());
-    report
-        .getValuesWithFieldMap()
-        .forEach(
-            (field, values) ->
-                sum.putValuesWithField(field, sum.getValuesWithFieldOrDefault(field, 0) + values));
-  }
-
-  /** Returns the sum of the reports. */
-  public SearchReport report() {
-    return sum.build();
-  }
+/** Says what a search could not look into. */
+public final class SearchWarnings {
+  private SearchWarnings() {}
 
   /** Returns one sentence for each reason why the search may have missed a record. */
-  public List<String> warnings() {
+  public static List<String> of(SearchReport sum) {
     List<String> warnings = new ArrayList<>();
     note(warnings, sum.getUndecodedRecords(), "could not decode %s", "record");
-    note(warnings, sum.getBinaryRecords(), "may have missed text in %s with binary data", "record");
+    note(warnings, sum.getBinaryRecords(), "may have missed a match in %s with binary data", "record");
     note(warnings, sum.getNotJsonValues(), "skipped %s without JSON", "value");
     note(
         warnings,

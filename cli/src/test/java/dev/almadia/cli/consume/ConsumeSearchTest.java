@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A person looks for records with {@code consume}. */
 @Tag("integration")
-class SearchTest {
+class ConsumeSearchTest {
   @RegisterExtension static final RealCluster CLUSTER = new RealCluster();
 
   @BeforeAll
