@@ -146,7 +146,9 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
     boolean hasReports = Search.isSearch(filter) && reading.group == null;
     SearchProgress progress = new SearchProgress(console, global.color, hasReports);
     ExitHook interrupt =
-        hasReports ? new ExitHook("almadia-end-of-search", () -> interrupted(progress)) : console.endsByInterrupt();
+        hasReports
+            ? new ExitHook("almadia-end-of-search", () -> interrupted(progress))
+            : console.endsByInterrupt();
     try (interrupt;
         progress) {
       if (store.options.location != null) {
@@ -175,7 +177,13 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
           "--from-store counts the last records in each partition; leave out -n, or name one with -p");
     }
     RestoredTopic read =
-        store.run(topics.get(0), wanted, partitions, filter, progress, lookup -> new Lines(lookup, progress));
+        store.run(
+            topics.get(0),
+            wanted,
+            partitions,
+            filter,
+            progress,
+            lookup -> new Lines(lookup, progress));
     RestoredTopics.sayHistories(read.getHistory(), read.getHistoriesList(), console);
     return RestoredTopics.exitCode(List.of(read), console);
   }
@@ -320,7 +328,8 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
               latenessMax);
       Lines lines = new Lines(new BrokerLookup(client), progress);
       RangeReader ranges =
-          new RangeReader(client, order, lines, progress, (name, chunk) -> showProgress(name, chunk, lines));
+          new RangeReader(
+              client, order, lines, progress, (name, chunk) -> showProgress(name, chunk, lines));
       if (isOfWholeTopic(wanted)) {
         ranges.runNewest(choices.skipsLost());
       } else {

@@ -125,7 +125,10 @@ public final class GetCommand extends ClientCommand implements GlobalOptions.Pri
   private record DecodingOnly(AlmadiaClient client) implements TopicLookup {
     @Override
     public Decoder decoder(DecodeRequest choices, Console console) {
-      return (topic, records) -> client.schemas().decode(choices.toBuilder().setTopic(topic).addAllRecords(records).build());
+      return (topic, records) ->
+          client
+              .schemas()
+              .decode(choices.toBuilder().setTopic(topic).addAllRecords(records).build());
     }
 
     @Override

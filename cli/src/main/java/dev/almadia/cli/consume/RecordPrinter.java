@@ -126,7 +126,9 @@ final class RecordPrinter {
     return new RecordOutput(
         console,
         form(global, lookup, hasSeveralTopics),
-        decodes || keyView != null || valueView != null ? lookup.decoder(decodeChoices(), console) : null);
+        decodes || keyView != null || valueView != null
+            ? lookup.decoder(decodeChoices(), console)
+            : null);
   }
 
   private RecordOutput.Form form(

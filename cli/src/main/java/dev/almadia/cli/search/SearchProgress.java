@@ -37,8 +37,7 @@ public final class SearchProgress implements AutoCloseable {
         new Progress(
             console,
             color,
-            new Progress.Work(
-                "search", -1, "records", () -> totals.getRecords(), this::details));
+            new Progress.Work("search", -1, "records", () -> totals.getRecords(), this::details));
   }
 
   private String details() {

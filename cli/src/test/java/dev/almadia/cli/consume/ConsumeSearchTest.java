@@ -107,8 +107,7 @@ class ConsumeSearchTest {
     for (String line :
         List.of(
             "--key 43 -f %k{int32}",
-            "--key 43 --key-as integer -f %k",
-            "--where a=2 --value-as msgpack -f %k{int32}")) {
+            "--key 43 --key-as integer -f %k", "--where a=2 --value-as msgpack -f %k{int32}")) {
       assertThat(consume("binary " + line).succeeds().out()).as(line).isEqualTo("43");
     }
     assertThat(consume("binary --until-end --value-as msgpack -f %v").succeeds().out())

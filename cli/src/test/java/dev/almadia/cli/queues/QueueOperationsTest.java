@@ -97,7 +97,8 @@ class QueueOperationsTest {
     IntStream.range(0, 4).forEach(i -> queue.reject(lease().getLease(), "cause-" + i));
     await().until(() -> info().getDeadLetters() == 4);
 
-    for (String filter : List.of("--key k", "--key-prefix k", "--where to=ada", "--search CAUSE-3")) {
+    for (String filter :
+        List.of("--key k", "--key-prefix k", "--where to=ada", "--search CAUSE-3")) {
       assertThat(out("queues dead-letters # -o jsonl " + filter).lines())
           .as(filter)
           .singleElement()

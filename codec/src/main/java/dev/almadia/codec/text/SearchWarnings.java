@@ -15,7 +15,11 @@ public final class SearchWarnings {
   public static List<String> of(SearchReport sum) {
     List<String> warnings = new ArrayList<>();
     note(warnings, sum.getUndecodedRecords(), "could not decode %s", "record");
-    note(warnings, sum.getBinaryRecords(), "may have missed a match in %s with binary data", "record");
+    note(
+        warnings,
+        sum.getBinaryRecords(),
+        "may have missed a match in %s with binary data",
+        "record");
     note(warnings, sum.getNotJsonValues(), "skipped %s without JSON", "value");
     note(
         warnings,

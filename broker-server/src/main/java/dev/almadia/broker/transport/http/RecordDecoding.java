@@ -31,7 +31,10 @@ final class RecordDecoding {
     isWanted = exchange.request().flag(PARAMETER, false);
     call = DecodeRequest.newBuilder().setTopic(topic);
     exchange.request().text("message").ifPresent(call::setMessageName);
-    if (call.hasMessageName() && !isWanted && !isSearch && exchange.request().text("encode").isEmpty()) {
+    if (call.hasMessageName()
+        && !isWanted
+        && !isSearch
+        && exchange.request().text("encode").isEmpty()) {
       throw HttpFailure.invalid("parameter", "message", "needs the parameter decode");
     }
   }

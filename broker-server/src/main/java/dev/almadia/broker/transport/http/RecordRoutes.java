@@ -97,11 +97,17 @@ final class RecordRoutes {
             .text("count")
             .map(text -> Request.number("count", text, 1, Long.MAX_VALUE))
             .orElse(Long.MAX_VALUE);
-    RecordDecoding decoding = new RecordDecoding(exchange, rpcs, topic, RecordSelection.isSearch(request));
+    RecordDecoding decoding =
+        new RecordDecoding(exchange, rpcs, topic, RecordSelection.isSearch(request));
     new ResumableSubscription(exchange, rpcs, subscription.build())
         .start(
             request.text("offsets").orElse(""),
-            cursor -> new RecordEncoder(new RecordEncoder.Output(topic, StreamFormat.of(request), count), cursor, selection, decoding));
+            cursor ->
+                new RecordEncoder(
+                    new RecordEncoder.Output(topic, StreamFormat.of(request), count),
+                    cursor,
+                    selection,
+                    decoding));
   }
 
   /** Records are not sorted by timestamp, so the last one of a time range may be anywhere. */
@@ -192,8 +198,7 @@ final class RecordRoutes {
       position.setTimestampMs(Math.max(0, System.currentTimeMillis() - millis(text.substring(2))));
     } else if (text.startsWith("@")) {
       try {
-        position.setTimestampMs(
-            time(text.substring(1), zone).toEpochMilli());
+        position.setTimestampMs(time(text.substring(1), zone).toEpochMilli());
       } catch (IllegalArgumentException | ArithmeticException e) {
         throw HttpFailure.invalid(
             name,

@@ -521,7 +521,9 @@ class HttpApiTest {
             "{\"end\":{\"offsets\":\"0:3\",\"search\":{\"records\":3,"
                 + "\"warnings\":[\"the search skipped 1 value without JSON\"]}}}");
     for (String wrong : List.of("search=", "search=a&time-zone=Mars", "max-lateness=1h")) {
-      assertThat(call("GET" + path + "?" + wrong, "").text()).as(wrong).contains("INVALID_ARGUMENT");
+      assertThat(call("GET" + path + "?" + wrong, "").text())
+          .as(wrong)
+          .contains("INVALID_ARGUMENT");
     }
   }
 
