@@ -4,6 +4,7 @@ package dev.almadia.cli.consume;
 import dev.almadia.broker.backup.RegistryObjects;
 import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.metadata.core.topics.TopicTiering;
+import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.tier.Backups;
 import dev.almadia.broker.partition.tier.RestoreWarning;
@@ -19,6 +20,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.search.SearchProgress;
 import dev.almadia.cli.topics.RestoredTopics;
 import dev.almadia.client.ReadRecord;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.CatalogTopic;
 import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
@@ -71,6 +73,10 @@ final class BucketReader {
       Function<TopicLookup, RecordSink> openSink) {
     int number = history == null ? 1 : history;
     RestoredTopics.checkHistory(number);
+    var check = RecordFilter.check(filter);
+    if (Searches.isSearch(filter) && check.isRefused()) {
+      throw CliException.usage(Errors.oneLine(check.error().message()));
+    }
     StoreAddress address = options.address();
     try (ObjectStore store = address.open()) {
       int slash = source.indexOf('/');
@@ -150,7 +156,7 @@ final class BucketReader {
     private Search search(Filter filter, OffsetRange range, RecordSink sink) {
       return new Search(
           range.addTimes(filter),
-          Search.isSearch(filter)
+          Searches.isSearch(filter)
               ? open(RecordDecoder.requestOf(name(), filter), sink::say)::decode
               : _ -> DecodedRecord.getDefaultInstance());
     }

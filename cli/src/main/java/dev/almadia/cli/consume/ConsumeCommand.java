@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ClientCommand;
 import dev.almadia.cli.common.Console;
@@ -17,6 +16,7 @@ import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Subscription;
+import dev.almadia.codec.Searches;
 import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.RestoredTopic;
@@ -143,7 +143,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
       range = "start";
     }
     Filter filter = printer.addViews(conditions.toFilter());
-    boolean hasReports = Search.isSearch(filter) && reading.group == null;
+    boolean hasReports = Searches.isSearch(filter) && reading.group == null;
     SearchProgress progress = new SearchProgress(console, global.color, hasReports);
     ExitHook interrupt =
         hasReports
@@ -199,7 +199,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
     }
     ReadOptions options = choices.toOptions(filter);
     try (AlmadiaClient client = global.connect()) {
-      if (Search.isSearch(filter)) {
+      if (Searches.isSearch(filter)) {
         FilterOptions.requireFeature(client.admin());
         console.say(
             "almadia: a group searches only the records that it has not read, and commits past"
@@ -300,7 +300,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
   private int readRange(Filter filter, SearchProgress progress) {
     reading.checkUnused();
     // A search that only waited for new records would look as if nothing matched.
-    untilEnd |= Search.isSearch(filter) && range == null && !follow;
+    untilEnd |= Searches.isSearch(filter) && range == null && !follow;
     String unnamed = untilEnd ? "start" : "end";
     OffsetRange asked = OffsetRange.parse(range == null ? unnamed : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {
@@ -316,7 +316,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
           "--offset -N with -n reads the last records of one topic; name one, or leave out -n");
     }
     try (AlmadiaClient client = global.connect()) {
-      if (Search.isSearch(filter)) {
+      if (Searches.isSearch(filter)) {
         FilterOptions.requireFeature(client.admin());
       }
       RangeReader.Request order =

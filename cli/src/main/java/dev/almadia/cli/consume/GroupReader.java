@@ -352,7 +352,8 @@ final class GroupReader {
     public void streamFailed(String name, AlmadiaException failure) {
       lastFailure = failure;
       // A refusal ends the command with a line of its own.
-      if (failure.isTransient() || Errors.exitCode(failure) != ExitCode.AUTH) {
+      int exitCode = Errors.exitCode(failure);
+      if (failure.isTransient() || (exitCode != ExitCode.AUTH && exitCode != ExitCode.USAGE)) {
         sink.say("almadia: connection lost, reconnecting: " + Errors.oneLine(Errors.why(failure)));
       }
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.text.Units;
+import dev.almadia.codec.Searches;
 import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Earliest;
 import dev.almadia.v1.Filter;
@@ -99,7 +99,7 @@ public record OffsetRange(Point from, @Nullable Point to) {
   Filter addTimes(Filter filter) {
     Filter.Builder timed = filter.toBuilder();
     if (from.position().hasTimestampMs()
-        && (Search.isSearch(filter) || (to != null && to.isTime()))) {
+        && (Searches.isSearch(filter) || (to != null && to.isTime()))) {
       timed.setFromTimeMs(from.position().getTimestampMs());
     }
     if (to != null && to.position().hasTimestampMs()) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.consume;
 
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.search.SearchProgress;
 import dev.almadia.cli.text.Units;
@@ -10,7 +9,8 @@ import dev.almadia.client.ReadOptions;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
-import dev.almadia.v1.DecodedRecord;
+import dev.almadia.codec.Searches;
+import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Filter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -112,7 +112,7 @@ final class RangeReader {
     this.watcher = watcher;
     Filter filter = request.options().filter();
     Filter none = Filter.getDefaultInstance();
-    boolean isSearch = Search.isSearch(filter);
+    boolean isSearch = Searches.isSearch(filter);
     options = request.options().withFilter(isSearch ? request.range().addTimes(filter) : filter);
     localTimes = isSearch ? none : request.range().addTimes(none);
   }
@@ -141,10 +141,9 @@ final class RangeReader {
   }
 
   private TopicRange resolve(String topic, boolean skipsLost) {
-    Search times = new Search(localTimes, _ -> DecodedRecord.getDefaultInstance());
-    boolean isTimed = Search.isSearch(localTimes);
     RangeResolver lookup = lookup(topic);
     List<Stretch> stretches = lookup.stretches(request.range(), skipsLost, request.latenessMax());
+    checkFilter(topic, stretches);
     waiting.add(topic, lookup);
     for (Stretch stretch : stretches) {
       if (stretch.endOffset() != Stretch.NO_END) {
@@ -156,13 +155,27 @@ final class RangeReader {
         topic,
         stretches,
         record -> {
-          if ((!isTimed || times.matches(record.record(), record.appendTimeMs()))
+          if (Searches.isInRange(localTimes, record.timestampMs(), record.appendTimeMs())
               && !lookup.isEarly(record)) {
             boolean _ = sink.write(topic, record);
           } else if (localTimes.hasToTimeMs() && record.timestampMs() >= localTimes.getToTimeMs()) {
             explainLater();
           }
         });
+  }
+
+  /** A read of empty ranges asks no broker, so nobody would refuse a wrong condition. */
+  private void checkFilter(String topic, List<Stretch> stretches) {
+    if (Searches.isSearch(options.filter())
+        && stretches.stream().allMatch(one -> one.startOffset() >= one.endOffset())) {
+      FetchRequest.Builder fetch =
+          FetchRequest.newBuilder()
+              .setTopic(topic)
+              .setPartition(stretches.getFirst().partition())
+              .setPosition(OffsetRange.end().position())
+              .setFilter(options.filter());
+      var _ = client.reader().fetch(fetch.build());
+    }
   }
 
   private static void checkStreams(List<TopicRange> ranges) {
@@ -200,6 +213,7 @@ final class RangeReader {
     long wanted = request.range().from().position().getTailRecords();
     OffsetRange tail = new OffsetRange(request.range().from(), OffsetRange.end());
     List<Stretch> tails = lookup(topic).stretches(tail, skipsLost, null);
+    checkFilter(topic, tails);
     NewestRecords newest = new NewestRecords(wanted);
     Consumer<ReadRecord> keep =
         record -> {

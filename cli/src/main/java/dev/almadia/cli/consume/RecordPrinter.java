@@ -4,7 +4,6 @@ package dev.almadia.cli.consume;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.Errors;
@@ -13,6 +12,7 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Yaml;
 import dev.almadia.client.KeyHash;
 import dev.almadia.client.ReadRecord;
+import dev.almadia.codec.Searches;
 import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
 import dev.almadia.codec.text.Terminal;
@@ -90,7 +90,7 @@ final class RecordPrinter {
 
   /** Makes a filter read keys and values as they are printed. A plain filter stays plain. */
   Filter addViews(Filter filter) {
-    if (!Search.isSearch(filter) && (keyView == null || filter.getKeyPrefix().isEmpty())) {
+    if (!Searches.isSearch(filter) && (keyView == null || filter.getKeyPrefix().isEmpty())) {
       return filter;
     }
     boolean isInteger = format != null && INTEGER_KEY.matcher(format).find();

@@ -2,9 +2,7 @@
 package dev.almadia.cli.search;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.cli.common.CliException;
-import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.common.HeaderConverter;
 import dev.almadia.client.Admin;
@@ -53,7 +51,7 @@ public final class FilterOptions {
     return key != null || text != null || where != null;
   }
 
-  /** Checks the conditions as a broker does, because a read of an empty range asks no broker. */
+  /** Returns the conditions. The brokers check them. */
   public Filter toFilter() {
     if ("".equals(text) || (where != null && where.isBlank())) {
       throw CliException.usage("--search and --where must not be empty");
@@ -67,13 +65,7 @@ public final class FilterOptions {
     if (key != null) {
       builder.setKey(ByteString.copyFromUtf8(key));
     }
-    Filter filter = builder.build();
-    var check = RecordFilter.check(filter);
-    if (isSearch() && check.isRefused()) {
-      throw CliException.usage(
-          Errors.oneLine(check.error().message().replaceFirst("^filter\\.where", "--where")));
-    }
-    return filter;
+    return builder.build();
   }
 
   /** An older broker would ignore the conditions, and send every record as a match. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.search;
 
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.cli.common.Console;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.common.Progress;
 import dev.almadia.cli.text.Units;
+import dev.almadia.codec.Searches;
 import dev.almadia.codec.text.SearchWarnings;
 import dev.almadia.v1.SearchReport;
 
@@ -46,7 +46,7 @@ public final class SearchProgress implements AutoCloseable {
   }
 
   public synchronized void add(SearchReport report) {
-    totals = Search.add(totals, report);
+    totals = Searches.add(totals, report);
   }
 
   /** Takes a report that covers the whole search so far. */

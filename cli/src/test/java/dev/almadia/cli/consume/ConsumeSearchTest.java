@@ -82,7 +82,11 @@ class ConsumeSearchTest {
 
   @Test
   void aWrongConditionIsAUsageErrorEvenWithoutRecords() {
-    consume("empty --where status").refuses(ExitCode.USAGE, "--where", "status");
+    consume("empty --where status").refuses(ExitCode.USAGE, "where is 'status'");
+    consume("orders --where status").refuses(ExitCode.USAGE, "where is 'status'");
+    Cli.Run member = consume("empty -g typo --until-end --where status");
+    assertThat(member.exitCode()).as(member.err()).isEqualTo(ExitCode.USAGE);
+    assertThat(member.err()).contains("where is 'status'").doesNotContain("connection lost");
     consume("empty --search=").refuses(ExitCode.USAGE, "must not be empty");
   }
 

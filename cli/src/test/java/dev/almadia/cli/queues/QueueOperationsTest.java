@@ -107,7 +107,7 @@ class QueueOperationsTest {
     }
     assertThat(run("queues dead-letters # --where to=bob").succeeds().err())
         .contains("searched 4 records, found 0", "skipped 3 values without JSON");
-    run("queues dead-letters # --where to").refuses(ExitCode.USAGE, "--where");
+    run("queues dead-letters # --where to").refuses(ExitCode.USAGE, "where is 'to'");
   }
 
   @Test

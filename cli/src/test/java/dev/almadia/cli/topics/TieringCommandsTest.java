@@ -67,6 +67,7 @@ class TieringCommandsTest {
     Cli.Run found = run(read + " --key a --search 3").succeeds();
     assertThat(found.out()).isEqualTo("2=3,");
     assertThat(found.err()).contains("searched 3 records, found 1");
+    run(read + " --where total").refuses(ExitCode.USAGE, "where is 'total'");
     run(read + " -p 1").refuses(ExitCode.NOT_FOUND, "partitions 0 to 0");
     // A segment can be read from the store before its leader has committed the upload.
     await()

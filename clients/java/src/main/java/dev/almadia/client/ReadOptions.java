@@ -5,7 +5,6 @@ import dev.almadia.v1.Filter;
 import dev.almadia.v1.OnDataLoss;
 import dev.almadia.v1.ReadConsistency;
 import dev.almadia.v1.SubscribeRequest;
-import dev.almadia.v1.View;
 import java.time.Duration;
 
 /**
@@ -65,18 +64,6 @@ public record ReadOptions(
   /** Whether leaders are wanted, and no other broker between. */
   boolean isDirect() {
     return direct && maxStaleness.isZero();
-  }
-
-  /** Whether the filter has conditions that need the feature "search". */
-  boolean isSearch() {
-    boolean hasKeyView =
-        filter.getKeyView() != View.VIEW_UNSPECIFIED && filter.getKeyView() != View.VIEW_STORED;
-    return filter.hasKey()
-        || !filter.getText().isEmpty()
-        || !filter.getWhere().isEmpty()
-        || filter.hasFromTimeMs()
-        || filter.hasToTimeMs()
-        || (hasKeyView && !filter.getKeyPrefix().isEmpty());
   }
 
   /** Copies these options into a request. */

@@ -2,6 +2,7 @@
 package dev.almadia.client;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpaqueSubscribedRecords;
 import dev.almadia.v1.DataLoss;
@@ -356,7 +357,9 @@ public final class Subscription implements AutoCloseable {
           AlmadiaException.ofRead(status.asException(), "Subscribe", from.target().address()));
       return null;
     }
-    if (message.hasRecords() && !message.getRecords().hasSearch() && context.options().isSearch()) {
+    if (message.hasRecords()
+        && !message.getRecords().hasSearch()
+        && Searches.isSearch(context.options().filter())) {
       failed(from, notSearched(from));
       return null;
     }

@@ -4,15 +4,13 @@ package dev.almadia.broker.transport.http;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.core.search.Search;
+import dev.almadia.codec.Searches;
 import dev.almadia.codec.text.SearchWarnings;
-import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SearchReport;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The conditions of a read, and the report of its search. Steps of the exchange only.
@@ -23,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class RecordSelection {
   private final Filter filter;
   private final boolean isByTime;
-  private final @Nullable Search localTimes;
+  private final Filter localTimes;
   private SearchReport totals = SearchReport.getDefaultInstance();
 
   RecordSelection(Request request, Position from, Position to) {
@@ -50,10 +48,7 @@ final class RecordSelection {
           .mergeFrom(times.build());
     }
     filter = conditions.build();
-    localTimes =
-        isByTime && !isSearch
-            ? new Search(times.build(), _ -> DecodedRecord.getDefaultInstance())
-            : null;
+    localTimes = isSearch ? Filter.getDefaultInstance() : times.build();
   }
 
   static boolean isSearch(Request request) {
@@ -80,16 +75,16 @@ final class RecordSelection {
 
   /** Whether a record that the subscription has sent belongs in the response. */
   boolean keeps(Record record, long appendTimeMs) {
-    return localTimes == null || localTimes.matches(record, appendTimeMs);
+    return Searches.isInRange(localTimes, record.getTimestampMs(), appendTimeMs);
   }
 
   void add(SearchReport report) {
-    totals = Search.add(totals, report);
+    totals = Searches.add(totals, report);
   }
 
   /** Adds the report of a search to the response's last message. */
   void summarize(JsonObject summary) {
-    if (Search.isSearch(filter)) {
+    if (Searches.isSearch(filter)) {
       JsonObject search = new JsonObject();
       search.addProperty("records", totals.getRecords());
       JsonArray warnings = new JsonArray();
