@@ -149,6 +149,51 @@ async function redrivesASelectionByKeyboardAndThenAll(user) {
 }
 
 /** @type {Step} */
+async function searchesDeadLettersAndRedrivesOnlyTheMatches(user) {
+  const queue = { group: 'shipper', topic: 'parcels' };
+  const deadLetterTopic = 'parcels.dead';
+  await Promise.all([queue.topic, deadLetterTopic].map((topic) => createTopic(topic)));
+  await call('QueueService/CreateQueueGroup', { group: queue.group, topics: [queue.topic], config: { deadLetterTopic } });
+  const envelope = 'the same in every job, '.repeat(12);
+  await produce(
+    queue.topic,
+    Array.from({ length: 120 }, (_, n) => ({
+      key: base64(`k${n}`),
+      value: base64(JSON.stringify({ envelope, parcel: `P-${1000 + n}`, n })),
+    })),
+  );
+  await settle(queue, await lease(queue, 120), 'REJECT', { reason: 'no address' });
+  await user.open(`queues/${queue.group}/dead-letters`);
+  await user.sees(/^Dead letters120/);
+  await user.sees('P-1049');
+  const previews = await user.main.locator('[data-title=Job] div code').allInnerTexts();
+  assert.equal(new Set(previews).size, 50);
+
+  await user.fill({ Search: 'p-1117' });
+  await user.sees('Redrive 1 match');
+  await user.sees('P-1117', user.row('parcels/0@117').locator('mark'));
+  await user.fill({ Search: '', Key: 'k11' });
+  await user.sees('parcels/0@11 · key k11');
+  await user.sees('Redrive 1 match');
+  await user.fill({ Key: '', Field: 'n <> 1' });
+  await user.sees('The operators are');
+  await user.fill({ Field: 'm = 1' });
+  for (const text of ['No matching dead letters', 'No value so far has the field m']) await user.sees(text);
+  await user.fill({ Field: 'n = 3 or n >= 118' });
+  await user.sees('P-1119');
+  await user.inspect('dead-letter-search');
+  assert.equal(await user.page.getByRole('button', { name: 'Redrive all' }).count(), 0);
+  await user.click('Redrive 3 matches');
+  await user.order({}, 'Delivers 3 jobs again');
+  assert.deepEqual(offsetsOf(await lease(queue, 3)), [3, 118, 119]);
+  await user.sees('No matching dead letters');
+  await user.sees(/^Dead letters117/);
+  await user.open('queues');
+  await deleteQueue(queue);
+  await call('TopicService/DeleteTopic', { topic: deadLetterTopic });
+}
+
+/** @type {Step} */
 async function pagesAndFiltersJobs(user) {
   await settle(UNSERVED, (await lease(UNSERVED, 60)).slice(59), 'RELEASE', { reason: `${'long '.repeat(50)}end`, delayMs: HOUR_MS });
   await user.open(`queues/${UNSERVED.group}`);
@@ -216,6 +261,7 @@ module.exports = [
   tellsQueuesInTroubleApart,
   findsAFailingJobAndRedrivesItAfterTheFix,
   redrivesASelectionByKeyboardAndThenAll,
+  searchesDeadLettersAndRedrivesOnlyTheMatches,
   pagesAndFiltersJobs,
   namesTheQueueGroupsOfATopic,
   showsTheLongestNames,

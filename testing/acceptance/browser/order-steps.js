@@ -162,6 +162,7 @@ async function resetsAndDeletesAGroup(user) {
   await user.click('Reset offsets');
   await user.plan({ 'Reset to': 'The end' }, 'skips up to 11,000');
   await shell(`${await user.plan({ 'Reset to': 'A time' }, 'reads up to 1,000 records again')} --dry-run`);
+  await user.sees('Time (Europe/Madrid)', user.dialog);
   await user.order({ 'Reset to': 'A distance from now', Offsets: '-100', Topic: 'many', Partitions: '0' }, 'reads up to 100 records again');
   await user.sees('11,100');
   await user.click('Delete');

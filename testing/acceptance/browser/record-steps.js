@@ -66,7 +66,9 @@ async function filtersRecords(user) {
   const outcomes = {
     'search=Ü': '1 match in 7',
     'search=.*': '0 matches in 7',
-    'key=nu': '1 match in 7',
+    'key=nu': '1 match in 7 offsets',
+    'exact-key=nu': '0 matches in 7 records',
+    'exact-key=null': '1 match in 7 records',
     'from=offset&offset=5': '2 records read',
     'header=kind%3Dodd': '1 match in 7',
     'from=time&time=2999-01-01T00:00:00Z': 'No matching records',
@@ -117,6 +119,10 @@ async function accountsForEveryRecord(user) {
   await user.click('Next 10,000');
   await user.sees('12,000 records read');
   await user.sees('n10000', user.records.first());
+  await user.fill({ Search: 'n' });
+  await user.sees('10,000 matches in');
+  await user.click('Next 10,000');
+  await user.sees('12,000 matches in 12,000 records');
 }
 
 /** @type {Step} */
@@ -141,6 +147,11 @@ async function decodesFiltersAndFolds(user) {
     'field=id=9007199254740993': '1 match in 4',
     'field=status="paid"': '1 match in 4',
     'field=3.1=-1&values=protobuf': '1 match in 4',
+    'key=25&keys=integer': '1 match in 4 records',
+    'exact-key=-2&keys=integer': '1 match in 4 records',
+    'search=TAGS":[&values=msgpack': '1 match in 4',
+    'record=0/1&view=msgpack': '9223372036854775808',
+    'record=0/1&view=protobuf': 'cannot be read as Protobuf',
     'field=status': 'Write a field and its value',
   };
   for (const [query, outcome] of Object.entries(outcomes)) {

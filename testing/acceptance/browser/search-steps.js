@@ -53,6 +53,62 @@ async function filtersSayWhatTheyCouldNotRead(user) {
 }
 
 /** @type {Step} */
+async function refusesAWrongFieldAlsoInAnEmptyTopic(user) {
+  await createTopic('vacant');
+  for (const from of ['', 'start']) {
+    await user.page.goto('about:blank');
+    await user.open(`topics/vacant?field=type <> new&from=${from}`);
+    await user.sees('The operators are');
+    assert.doesNotMatch(await user.main.innerText(), /\d match|No matching/);
+  }
+  await user.fill({ Field: 'type = new' });
+  await user.sees('No matching records');
+}
+
+/** @type {Step} */
+async function listsAndExportsATimeRangeByTimestamps(user) {
+  await createTopic('shifts');
+  // In Madrid. 08:59 arrives after the range has begun, and 11:59 after it has ended.
+  const times = ['08:00', '09:00', '08:59', '10:30', '12:00', '13:00', '11:59'];
+  await produce(
+    'shifts',
+    times.map((time) => ({ value: base64(`at ${time}`), timestampMs: Date.parse(`2026-01-05T${time}+01:00`) })),
+  );
+  const inRange = ['at 09:00', 'at 10:30', 'at 11:59'];
+  await user.open('topics/shifts');
+  await user.fill({ From: 'A time', 'Time (Europe/Madrid)': '2026-01-05T09:00', 'Until (Europe/Madrid)': '2026-01-05T12:00' });
+  await user.sees('3 matches in 6 records');
+  await user.sees('at 11:59', user.records);
+  assert.deepEqual(await user.records.locator('.value').allInnerTexts(), inRange);
+  await user.inspect('time-range');
+  await user.click('Export');
+  await user.sees('at or after 2026-01-05 09:00:00 and before 2026-01-05 12:00:00 (Europe/Madrid)', user.dialog);
+  assert.deepEqual((await downloaded(user, 'Download 3 records')).text.match(/at \d\d:\d\d/g), inRange);
+  await user.dismiss();
+  await user.fill({ 'Until (Europe/Madrid)': '2026-01-05T08:00' });
+  await user.sees('Until must be later than Time');
+}
+
+/** @type {Step} */
+async function readsATimeInAFieldInTheZoneOfTheList(user) {
+  await createTopic('visits');
+  await produce(
+    'visits',
+    ['08:30', '09:30', '10:30'].map((time) => ({ value: base64(`{"at":"2027-01-04T${time}:00Z"}`) })),
+  );
+  await user.open('topics/visits?from=time');
+  await user.fill({ Field: 'at >= 2027-01-04 10:00' });
+  await user.sees('2 matches in 3 records');
+  await user.sees('A time without a zone is in Europe/Madrid');
+  await user.click('UTC');
+  try {
+    for (const text of ['1 match in 3 records', 'A time without a zone is in UTC', 'Time (UTC)', 'Until (UTC)']) await user.sees(text);
+  } finally {
+    await user.click('Local time');
+  }
+}
+
+/** @type {Step} */
 async function showsAndExportsChosenColumns(user) {
   await user.fill({ Columns: 'data.id, data.name, @note', 'Time shown': 'Timestamp' });
   await user.sees(/^Müller$/, user.records);
@@ -215,6 +271,9 @@ async function findsTheNewestRecordsBehindAGap(user) {
 }
 
 module.exports = [
+  refusesAWrongFieldAlsoInAnEmptyTopic,
+  listsAndExportsATimeRangeByTimestamps,
+  readsATimeInAFieldInTheZoneOfTheList,
   filtersSayWhatTheyCouldNotRead,
   showsAndExportsChosenColumns,
   givesAnOpenRecordTheWholeHeight,

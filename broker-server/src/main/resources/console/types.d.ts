@@ -84,8 +84,6 @@ interface RecordSelection {
   partitions: number[];
   start?: Api.Position;
   filter?: Api.Filter;
-  search: string;
-  field: string;
   columns: FieldPath[];
   keys: string;
   values: string;

@@ -51,6 +51,16 @@ export const lenientText = (bytes) => LENIENT_UTF8.decode(bytes);
  */
 export const readableText = (bytes, cut = false) => (bytes.subarray(0, 1024).some((byte) => byte < 9) ? undefined : strictText(bytes, cut));
 
+/**
+ * The id in Confluent's prefix: a zero and four bytes. Eight bytes in all are more often a number, and registries count from 1.
+ * @param {Uint8Array} bytes
+ */
+export const schemaId = (bytes, size = bytes.length) =>
+  (size > 5 && size !== 8 && bytes[0] === 0 && bytes[1] === 0 && (bytes[2] << 16) | (bytes[3] << 8) | bytes[4]) || undefined;
+
+/** @param {Uint8Array} bytes */
+export const withoutPrefix = (bytes) => (schemaId(bytes) ? bytes.subarray(5) : bytes);
+
 /** @param {number} value */
 const hex = (value, digits = 2) => value.toString(16).padStart(digits, '0');
 

@@ -6,6 +6,7 @@ import { timeZone } from './state.js';
 /** @typedef {number | string | undefined} Numeric */
 
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 });
+const LOCAL_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @param {Numeric} value */
 export const num = (value) => Number(value ?? 0);
@@ -63,6 +64,9 @@ export function formatDuration(ms) {
   if (seconds < 7200) return `${formatAmount(seconds / 60)} min`;
   return seconds < 172_800 ? `${formatAmount(seconds / 3600)} h` : `${formatAmount(seconds / 86_400)} days`;
 }
+
+/** The chosen time zone, such as Europe/Madrid. */
+export const zoneName = () => (timeZone.get() === 'utc' ? 'UTC' : LOCAL_ZONE);
 
 /**
  * 2026-09-01 21:40:39.120 in the chosen time zone. A time outside the years 0 to 9999 stays a number.

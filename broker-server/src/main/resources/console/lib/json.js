@@ -91,7 +91,7 @@ export function membersOf(json) {
  * Replaces JSON's escapes by their characters, wherever they stand.
  * @param {string} text
  */
-export const unescaped = (text) => text.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (each) => JSON.parse(`"${each}"`));
+const unescaped = (text) => text.replace(/\\(?:u[\da-fA-F]{4}|["\\/bfnrt])/g, (each) => JSON.parse(`"${each}"`));
 
 /**
  * Writes escaped letters and symbols beyond ASCII as themselves. The JSON means the same afterwards.

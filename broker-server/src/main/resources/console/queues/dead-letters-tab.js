@@ -1,61 +1,64 @@
 // SPDX-License-Identifier: Apache-2.0
 // The dead letters of a queue group that were not redriven.
 
-import { code, div, header, input, label, small } from '../lib/dom.js';
+import { call } from '../lib/api.js';
+import { code, div, header, input, label, p, small } from '../lib/dom.js';
 import { formatCount, formatTime, plural, sumOf } from '../lib/format.js';
-import { useCall, useQuery } from '../lib/query.js';
+import { POLL_MS, useQuery } from '../lib/query.js';
 import { param } from '../lib/router.js';
 import { almadiaLine } from '../lib/shell.js';
 import { orderButton } from '../orders/order.js';
 import { redriveLetters } from '../orders/queue-orders.js';
-import { drawPreview, notDecoded, previewOf } from '../records/rows.js';
-import { fetchRecord, hasPrefix, isBinary, readable } from '../records/schema-decoder.js';
+import { drawPreview, notDecoded } from '../records/rows.js';
+import { keyField, SearchTotals, searchFields, searchInAddress, unlessEmpty } from '../records/search.js';
 import { commandBox } from '../ui/controls.js';
-import { emptyState, inRow, panel } from '../ui/layout.js';
+import { emptyState, inRow, notice, panel } from '../ui/layout.js';
 import { errorNotice, whenLoaded } from '../ui/problems.js';
 import { dataTable, PAGE_SIZE, pager } from '../ui/table.js';
 import { useState } from '../vendor/hooks.js';
+import { h } from '../vendor/preact.js';
 import { errorText, letterName, manageNote, placeOf, recordLink } from './cells.js';
+import { fetchPreviews, letterPreviews } from './letter-previews.js';
 
 /** @typedef {import('./trouble.js').Queue} Queue */
 
-const PREVIEW_BYTES = 60;
+/** A search counts against quotas, so it is repeated seldom. A redrive repeats it at once. */
+const SEARCH_POLL_MS = 60_000;
 
 /** @param {Api.DeadLetter} letter */
 const idOf = ({ id }) => letterName(id);
 
 /**
- * The list has only the first bytes of each letter, and no headers. After one without a schema, only those with a prefix are fetched.
- * @param {string | undefined} topic
- * @param {Api.DeadLetter[]} letters
+ * Loads one page. The broker's pages of a search can be empty, so a search goes on until its page is full or the letters end.
+ * @param {Api.ListDeadLettersRequest} request
+ * @param {(records: number) => void} onProgress
  * @param {AbortSignal} signal
  */
-async function decodeLetters(topic, letters, signal) {
-  /** @type {Record<string, Api.DecodedRecord | undefined>} */
-  const decoded = {};
-  let isSchemaless = false;
-  for (const letter of letters) {
-    if (![letter.key, letter.value].some(isSchemaless ? hasPrefix : isBinary)) continue;
-    const { json } = await fetchRecord({ topic }, letter.id ?? {}, signal);
-    isSchemaless ||= !(json.key ?? json.value);
-    // The page keeps only what it shows.
-    for (const data of Object.values(json)) data.json &&= data.json.slice(0, 2 * PREVIEW_BYTES);
-    decoded[idOf(letter)] = json;
-  }
-  return decoded;
+async function loadPage(request, onProgress, signal) {
+  /** @type {Api.DeadLetter[]} */
+  const letters = [];
+  const search = new SearchTotals();
+  let { pageToken } = request;
+  do {
+    const page = await call('QueueService/ListDeadLetters', { ...request, pageToken, pageSize: PAGE_SIZE - letters.length }, signal);
+    letters.push(...(page.deadLetters ?? []));
+    search.add(page.search);
+    onProgress(search.records);
+    pageToken = page.nextPageToken;
+  } while (request.filter && pageToken && letters.length < PAGE_SIZE);
+  return { letters, nextPageToken: pageToken, omissions: search.omissions('Search the dead-letter topic to choose their format.') };
 }
+
+/** @param {import('./letter-previews.js').Excerpt} excerpt */
+const drawExcerpt = ({ preview, isStartCut }) => [isStartCut && '…', drawPreview(preview, param('search'))];
 
 /**
  * @param {Api.DeadLetter} letter
- * @param {Api.DecodedRecord} json
+ * @param {ReturnType<ReturnType<typeof letterPreviews>['get']>} shown
  */
-const jobCell = (letter, { key, value } = {}) => [
-  !letter.id?.topic &&
-    div(code(notDecoded(value?.error ?? key?.error), drawPreview(previewOf(readable(letter.value, value), PREVIEW_BYTES)))),
-  small(
-    recordLink(letter.topic, letter, `${letter.topic}/${placeOf(letter)}`),
-    letter.key && [' · key ', drawPreview(previewOf(readable(letter.key, key), PREVIEW_BYTES))],
-  ),
+const jobCell = (letter, shown) => [
+  shown && !letter.id?.topic && div(code(notDecoded(shown.error), drawExcerpt(shown.value))),
+  small(recordLink(letter.topic, letter, `${letter.topic}/${placeOf(letter)}`), shown && letter.key && [' · key ', drawExcerpt(shown.key)]),
 ];
 
 /** @param {Queue[]} queues of one group */
@@ -73,11 +76,23 @@ export const noDeadLetterTopic = (queues) =>
 
 /** @param {{queues: Queue[]}} props the queues of one group */
 export function DeadLettersTab({ queues }) {
+  const request = { group: queues[0].group, pageToken: param('page'), filter: unlessEmpty(searchInAddress()) };
+  return [
+    div({ class: 'fields filters', role: 'search' }, searchFields('Text in key, value, headers or reason'), keyField()),
+    h(LetterPage, { key: JSON.stringify(request), queues, request }),
+  ];
+}
+
+/** @param {{queues: Queue[], request: Api.ListDeadLettersRequest}} props */
+function LetterPage({ queues, request }) {
   const [{ group, config }] = queues;
-  const query = useCall('QueueService/ListDeadLetters', { group, pageSize: PAGE_SIZE, pageToken: param('page') });
+  const { filter } = request;
+  const [searched, setSearched] = useState(0);
+  const query = useQuery((signal) => loadPage(request, setSearched, signal), [], filter ? SEARCH_POLL_MS : POLL_MS);
   const [ticked, setTicked] = useState(/** @type {string[]} */ ([]));
-  const { deadLetters: letters = [], nextPageToken } = query.data ?? {};
-  const decoded = useQuery((signal) => decodeLetters(config.deadLetterTopic, letters, signal), letters.map(idOf), 0);
+  const { letters = [], nextPageToken, omissions = [] } = query.data ?? {};
+  const fetched = useQuery((signal) => fetchPreviews(config.deadLetterTopic, letters, signal), letters.map(idOf), 0);
+  const previews = fetched.data ?? new Map([...letterPreviews(letters), ...(fetched.previous ?? [])]);
   const selected = letters.filter((letter) => ticked.includes(idOf(letter)));
   const paged = Boolean(nextPageToken || param('page'));
   const total = queues.every(({ deadLetters }) => deadLetters) ? sumOf(queues, ({ deadLetters }) => deadLetters) : undefined;
@@ -102,27 +117,35 @@ export function DeadLettersTab({ queues }) {
       (row) => inRow(checkbox([row], `Select ${idOf(row)}`), recordLink(row.id?.topic ?? config.deadLetterTopic, row.id ?? {})),
       'short',
     ],
-    ['Job', (row) => jobCell(row, (decoded.data ?? decoded.previous)?.[idOf(row)]), 'wide'],
+    ['Job', (row) => jobCell(row, previews.get(idOf(row))), 'wide'],
     ['Reason', (row) => errorText(row.reason), 'wide'],
     ['Deliveries', (row) => formatCount(row.deliveryCount), 'number'],
     ['Died', (row) => formatTime(row.appendTimeMs), 'number'],
     ['Actions', (row) => orderButton('Redrive', () => redriveLetters(group, [row]), 'small'), 'actions'],
   ];
+  if (searched > 0 && !query.data && !query.error)
+    return panel(p({ class: 'loading', role: 'status' }, `Searching… ${plural(searched, 'dead letter')} so far`));
+  const matches = `${plural(letters.length, 'match', 'matches')}${paged ? ' of this page' : ''}`;
   return panel(
+    omissions.length > 0 && notice('warn', omissions.join(' ')),
     letters.length > 0 && [
       header(
         { class: 'row' },
         label({ class: 'row' }, checkbox(letters), 'Select this page'),
         inRow(
           selected.length > 0 && orderButton(`Redrive ${selected.length} selected`, () => redriveLetters(group, selected), 'small primary'),
-          orderButton('Redrive all', () => redriveLetters(group, undefined, total), 'small'),
+          // Beside a search, "Redrive all" would seem to mean its matches.
+          filter
+            ? orderButton(`Redrive ${matches}`, () => redriveLetters(group, letters), 'small')
+            : orderButton('Redrive all', () => redriveLetters(group, undefined, total), 'small'),
         ),
       ),
       manageNote(group, 'redrive'),
-      decoded.error && !query.error && errorNotice(decoded.error),
+      fetched.error && !query.error && errorNotice(fetched.error),
     ],
     whenLoaded(query, () => {
       if (letters.length > 0) return dataTable(letters, columns, undefined, idOf);
+      if (filter) return emptyState(paged ? 'No further matches' : 'No matching dead letters', 'Clear the search to see all dead letters.');
       return paged
         ? emptyState('No dead letters on this page', 'Other pages may have some.')
         : emptyState(

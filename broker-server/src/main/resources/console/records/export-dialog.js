@@ -2,7 +2,7 @@
 // Exports the matches. It reads them again, because the list keeps only some rows, and only their first bytes.
 
 import { div, p } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
+import { formatInstant, plural, zoneName } from '../lib/format.js';
 import { actionButton, download, segmented } from '../ui/controls.js';
 import { inRow, notice, stack } from '../ui/layout.js';
 import { errorNotice } from '../ui/problems.js';
@@ -35,11 +35,20 @@ function Export({ selection, topic, format }) {
   ];
 }
 
+/** @param {Api.Filter} filter */
+function rangeSentence({ fromTimeMs, toTimeMs } = {}) {
+  /** @param {string} ms */
+  const time = (ms) => formatInstant(ms).replace(/\.000$/, '');
+  const ends = [fromTimeMs && `at or after ${time(fromTimeMs)}`, toTimeMs && `before ${time(toTimeMs)}`].filter(Boolean);
+  return ends.length > 0 && p(`It keeps the records whose timestamps are ${ends.join(' and ')} (${zoneName()}).`);
+}
+
 /** @param {{selection: RecordSelection, topic: Api.Topic}} props */
 export function ExportDialog({ selection, topic }) {
   const [format, setFormat] = useState('csv');
   return stack(
     p(`The export reads from ${selection.start ? 'the chosen start' : 'the beginning'} to the current end, with the filters of the list.`),
+    rangeSentence(selection.filter),
     segmented('Format', { csv: 'CSV', jsonl: 'JSON lines' }, format, setFormat),
     h(Export, { key: format, selection, topic, format }),
   );

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The fields of a JSON value by their paths, such as customer.country or items[0].sku. Filters, columns and exports share them.
+// The fields of a JSON value by their paths, such as customer.country or items[0].sku. Columns and exports share them.
 
-import { fromBase64, lenientText } from '../lib/bytes.js';
-import { withoutPrefix } from '../lib/decode.js';
+import { fromBase64, lenientText, withoutPrefix } from '../lib/bytes.js';
 import { compactJson, isJson, membersOf } from '../lib/json.js';
 
-export const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/.source;
-const WORD = String.raw`[\p{L}\p{M}\p{N}_@$#:/-]+`;
-const NAME = `(?:${QUOTED}|${WORD}(?: ${WORD})*)`;
-/** @param {string} name */
-const pathOf = (name) => String.raw`(?!\$[.[])${name}(?:\.${name}|\[\d+\])*`;
-export const PATH = pathOf(NAME);
-/** In a list, a space is more likely a forgotten comma. */
-const COLUMN = pathOf(`(?:${QUOTED}|${WORD})`);
+const QUOTED = /"(?:[^"\\]|\\.)*"|'[^']*'/.source;
+/** A name with a space needs quotes, because in a list a space is more likely a forgotten comma. */
+const NAME = String.raw`(?:${QUOTED}|[\p{L}\p{M}\p{N}_@$#:/-]+)`;
+const COLUMN = String.raw`(?!\$[.[])${NAME}(?:\.${NAME}|\[\d+\])*`;
 const COLUMNS_MAX = 8;
 /** Each level scans its text again. */
 const DEPTH_MAX = 64;
@@ -27,10 +22,10 @@ export function unquoted(text) {
 }
 
 /**
- * @param {string} text matches PATH
+ * @param {string} text matches COLUMN
  * @returns {FieldPath}
  */
-export function parsePath(text) {
+function parsePath(text) {
   const names = (text.match(new RegExp(NAME, 'gu')) ?? []).flatMap((name) => unquoted(name).split('.'));
   return { title: names.join('.'), names };
 }
@@ -47,7 +42,7 @@ export function parseColumns(text) {
  * The text of a value, if it is JSON. Trimming also removes a byte order mark.
  * @param {string | undefined} base64
  */
-export function jsonIn(base64 = '') {
+function jsonIn(base64 = '') {
   const text = lenientText(withoutPrefix(fromBase64(base64))).trim();
   return isJson(text) ? text : undefined;
 }
@@ -64,7 +59,7 @@ const camelCase = (name) => name.replace(/(?<=.)_(.)/g, (_, letter) => letter.to
  * @param {string[]} names
  * @returns {string[]}
  */
-export function valuesAt(json, names, depth = 0) {
+function valuesAt(json, names, depth = 0) {
   const isArray = json.startsWith('[');
   if (names.length === 0 && (!isArray || /^\[\s*\]$/.test(json))) return [json];
   const members = depth < DEPTH_MAX ? membersOf(json) : [];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a topic into a bounded list of rows.
+// Reads a topic into a bounded list of rows. The brokers apply the filter, so every record that arrives is a match.
 //
 // A live reader starts near the end, follows the topic and drops its oldest rows. Without a filter, it jumps ahead when it falls behind.
 // If gaps leave it with too few records, it reads further back.
@@ -12,12 +12,14 @@ import { num, plural, sumOf } from '../lib/format.js';
 import { PARTS } from '../orders/topic-config.js';
 import { versionsOf } from '../schemas/topic-schemas.js';
 import { Backfill, recordsIn } from './backfill.js';
-import { RecordMatcher } from './matcher.js';
-import { decoded, offsetIn, rowOf } from './rows.js';
-import { readable, SchemaDecoder } from './schema-decoder.js';
+import { isFormat, viewOf } from './formats.js';
+import { offsetIn, rowOf } from './rows.js';
+import { decodeAs, readable, SchemaDecoder } from './schema-decoder.js';
+import { SearchTotals } from './search.js';
 
 /** @typedef {{logStart: number, first: number, next: number, end: number, missing: number}} Cursor missing counts what the first view lacks */
 /** @typedef {{records: number, bytes: number}} Budget for all partitions together */
+/** @typedef {Map<Api.Record, {bySchema: Api.DecodedRecord, byFormat: Api.DecodedRecord}>} Decodings */
 
 export const ROWS_MAX = 10_000;
 const MIB = 1024 * 1024;
@@ -38,24 +40,24 @@ export class RecordReader {
   error;
   /** @type {number[]} partitions that cannot be read now */
   unavailable = [];
-  /** Records that reached the browser. */
-  examined = 0;
+  /** Whether a broker has accepted the filter. Until then, no count means anything. */
+  hasBegun = false;
+  search = new SearchTotals();
   matched = 0;
   skipped = 0;
   removed = 0;
-  /** Records that their schema could not decode. */
+  /** Matches that their schema could not decode. */
   undecoded = 0;
-  /** @type {Api.Filter | undefined} the part of the selection that the brokers apply */
-  brokerFilter;
 
   /** @type {Map<number, Cursor>} */
   #cursors = new Map();
   /** @type {Row[]} */
   #pending = [];
+  /** @type {Match[]} the rest of the message that filled the list; to read it again would count its report twice */
+  #waiting = [];
   #recordBytes = 0;
   #selection;
   #isHeldBack = false;
-  #matcher;
   #backfill;
   #sink;
   #decoder;
@@ -67,14 +69,13 @@ export class RecordReader {
   constructor(selection, sink) {
     this.#selection = selection;
     this.#sink = sink;
-    this.#matcher = new RecordMatcher(selection);
     this.#backfill = new Backfill(selection.topic);
     this.#decoder = new SchemaDecoder(
       { topic: selection.topic, config: selection.config },
       PARTS.filter((part) => !selection[`${part}s`]),
     );
     this.live = !selection.start;
-    this.filtered = Boolean(selection.search || selection.field || selection.filter);
+    this.filtered = Boolean(selection.filter);
   }
 
   /** The topic may have records before the reader's start. */
@@ -89,7 +90,7 @@ export class RecordReader {
       unavailable.length > 0 && `${plural(unavailable.length, 'partition')} cannot be read now: ${unavailable.slice(0, 20).join(', ')}.`,
       removed > 0 && `Up to ${plural(removed, 'record was', 'records were')} removed during the read.`,
       this.#isHeldBack && 'An open Kafka transaction held back the newest records when the read began.',
-      ...this.#matcher.doubts,
+      ...this.search.omissions('Try “Keys as” or “Values as”.'),
     ].filter(Boolean);
   }
 
@@ -100,7 +101,7 @@ export class RecordReader {
 
   /** Offsets up to the end that the reader found at its start. */
   get remaining() {
-    return sumOf([...this.#cursors.values()], ({ next, end }) => Math.max(0, end - next));
+    return sumOf([...this.#cursors.values()], ({ next, end }) => Math.max(0, end - next)) + this.#waiting.length;
   }
 
   /** Moves the records that have arrived into the rows. */
@@ -119,6 +120,7 @@ export class RecordReader {
     this.rows = [];
     this.#pending = [];
     this.state = 'connecting';
+    this.#deliver();
   }
 
   get active() {
@@ -129,10 +131,10 @@ export class RecordReader {
   async run(signal) {
     while (this.active && !signal.aborted) {
       try {
-        this.brokerFilter = await brokerFilterOf(this.#selection, signal);
+        const filter = await filterOf(this.#selection, signal);
         const cursors = await this.#position(signal);
         await this.#readBack(cursors, signal);
-        await this.#read(cursors, signal);
+        await this.#read(cursors, filter, signal);
       } catch (thrown) {
         if (signal.aborted) return;
         this.error = asError(thrown);
@@ -188,7 +190,8 @@ export class RecordReader {
       }
       if (this.live || cursor.next < cursor.end) cursors.set(partition, cursor);
     }
-    return cursors;
+    // Only a broker can refuse a wrong filter, so a read without records still asks for one partition.
+    return cursors.size > 0 || this.hasBegun ? cursors : new Map([...this.#cursors].slice(0, 1));
   }
 
   /**
@@ -201,29 +204,32 @@ export class RecordReader {
       const { first, batches } = await this.#backfill.before(partition, cursor, signal);
       this.#take({ partition, batches }, cursor, await this.#decode(batches, signal));
       Object.assign(cursor, { first, missing: 0 });
+      this.#deliver();
     }
   }
 
   /**
    * @param {Api.StoredBatch[]} batches
    * @param {AbortSignal} signal
+   * @returns {Promise<Decodings>}
    */
   async #decode(batches, signal) {
     const records = recordsIn(batches);
-    const results = await this.#decoder.decode(records, signal);
+    const [bySchema, byFormat] = await Promise.all([this.#decoder.decode(records, signal), decodeAs(this.#selection, records, signal)]);
     signal.throwIfAborted();
-    return new Map(records.map((record, at) => [record, results[at]]));
+    return new Map(records.map((record, at) => [record, { bySchema: bySchema[at], byFormat: byFormat[at] }]));
   }
 
   /**
    * @param {Map<number, Cursor>} cursors
+   * @param {Api.Filter | undefined} filter
    * @param {AbortSignal} signal
    */
-  async #read(cursors, signal) {
+  async #read(cursors, filter, signal) {
     /** @type {Api.SubscribeRequest} */
     const request = {
       topic: this.#selection.topic,
-      filter: this.brokerFilter,
+      filter,
       partitions: [...cursors.keys()],
       startOffsets: [...cursors.values()].map(({ next }) => String(next)),
       stopOffsets: this.live ? [] : [...cursors.values()].map(({ end }) => String(end)),
@@ -237,13 +243,16 @@ export class RecordReader {
       const json = await this.#decode(batches, signal);
       for (const message of messages) {
         this.state = 'reading';
+        this.hasBegun = true;
         this.error = undefined;
         const update = message.records ?? message.progress ?? message.dataLoss;
         const cursor = update && cursors.get(num(update.partition));
         if (!update || !cursor) continue;
-        if (message.records && !this.#take(message.records, cursor, json)) return;
+        if (message.records) this.#take(message.records, cursor, json);
+        this.search.add((message.records ?? message.progress)?.search);
         this.removed += num(message.dataLoss?.lostRecords);
         cursor.next = message.progress?.done ? cursor.end : Math.max(cursor.next, num(update.nextOffset));
+        if (!this.#deliver()) return;
         if (this.#tooFarBehind(cursor, num(message.records?.highWatermark)) || performance.now() > retryAt) return;
       }
       if (this.remaining === 0 && [...cursors.values()].some(isShort)) return;
@@ -255,36 +264,41 @@ export class RecordReader {
   /**
    * @param {Api.SubscribedRecords} records
    * @param {Cursor} cursor
-   * @param {Map<Api.Record, Api.DecodedRecord>} json
-   * @returns {boolean} false if the list is full
+   * @param {Decodings} json
    */
   #take({ partition = 0, batches = [] }, cursor, json) {
-    const { keys, values, columns } = this.#selection;
     for (const batch of batches) {
       for (const [index, stored] of (batch.records?.records ?? []).entries()) {
-        this.#recordBytes += (base64Size(stored.value) - this.#recordBytes) / 64;
-        const { key, value } = json.get(stored) ?? {};
-        const record = { ...stored, key: decoded(readable(stored.key, key), keys), value: decoded(readable(stored.value, value), values) };
-        const isMatch = this.#matcher.matches(record, stored);
-        const offset = offsetIn(batch, index);
-        if (isMatch && !this.live && (this.#sink?.isFull ?? this.rows.length + this.#pending.length === ROWS_MAX)) {
-          cursor.next = offset;
-          this.state = 'full';
-          return false;
-        }
-        const error = value?.error ?? key?.error;
-        this.examined++;
+        const size = base64Size(stored.value);
+        this.#recordBytes += (size - this.#recordBytes) / 64;
         cursor.missing--;
-        if (error) this.undecoded++;
-        if (!isMatch) continue;
-        const match = { partition, offset, timeMs: num(batch.appendTimeMs), record, size: base64Size(stored.value), error };
-        if (this.#sink) this.#sink.add({ ...match, stored, bySchema: { key, value }, transactionId: batch.transactionId });
-        else this.#pending.push(rowOf(match, columns));
-        this.matched++;
+        const { bySchema, byFormat } = json.get(stored) ?? {};
+        const { key, value } = { ...bySchema, ...byFormat };
+        const record = { ...stored, key: readable(stored.key, key), value: readable(stored.value, value) };
+        const place = { partition, offset: offsetIn(batch, index), timeMs: num(batch.appendTimeMs), transactionId: batch.transactionId };
+        this.#waiting.push({ ...place, record, stored, bySchema, size, error: value?.error ?? key?.error });
       }
-      if (this.#pending.length >= ROWS_MAX) this.flush();
     }
-    return true;
+  }
+
+  /**
+   * Hands the waiting matches to the list or the sink.
+   * @returns {boolean} false if that is full
+   */
+  #deliver() {
+    let count = 0;
+    for (const match of this.#waiting) {
+      if (!this.live && (this.#sink?.isFull ?? this.rows.length + this.#pending.length === ROWS_MAX)) break;
+      if (this.#sink) this.#sink.add(match);
+      else this.#pending.push(rowOf(match, this.#selection.columns));
+      if (match.error) this.undecoded++;
+      if (this.#pending.length >= ROWS_MAX) this.flush();
+      count++;
+    }
+    this.matched += count;
+    this.#waiting = this.#waiting.slice(count);
+    if (this.#waiting.length > 0) this.state = 'full';
+    return this.#waiting.length === 0;
   }
 }
 
@@ -302,12 +316,13 @@ async function averageRecordBytes(topic, signal) {
 const isShort = ({ logStart, first, next, end, missing }) => next >= end && missing > 0 && first > logStart;
 
 /**
- * Brokers compare the stored bytes, so the prefix of an encoded key is left to the browser.
+ * A prefix applies to decoded keys only if the filter names their view. That makes it a search, so keys that are not encoded get no view.
  * @param {RecordSelection} selection
  * @param {AbortSignal} signal
+ * @returns {Promise<Api.Filter | undefined>}
  */
-async function brokerFilterOf({ topic, config, filter, keys }, signal) {
-  if (!filter?.keyPrefix || keys === 'raw') return filter;
-  if (!keys && (await versionsOf({ topic, config }, 'key', signal)).length === 0) return filter;
-  return filter.headers?.length ? { headers: filter.headers } : undefined;
+async function filterOf({ topic, config, filter, keys }, signal) {
+  if (!filter?.keyPrefix) return filter;
+  const isEncoded = keys ? isFormat(keys) : (await versionsOf({ topic, config }, 'key', signal)).length > 0;
+  return isEncoded ? { ...filter, keyView: viewOf(keys) ?? 'VIEW_SCHEMA' } : filter;
 }

@@ -21,7 +21,18 @@ export function useReading(reader, paused = false, round = 0) {
     async (signal) => {
       const redrawIfChanged = () => {
         reader.flush();
-        setDrawn([reader.state, reader.scanned, reader.skipped, reader.removed, reader.unavailable, reader.error].join());
+        setDrawn(
+          [
+            reader.state,
+            reader.matched,
+            reader.search.records,
+            reader.scanned,
+            reader.skipped,
+            reader.removed,
+            reader.unavailable,
+            reader.error,
+          ].join(),
+        );
       };
       const timer = setInterval(redrawIfChanged, REDRAW_MS);
       if (!paused) await reader.run(signal);
@@ -33,14 +44,17 @@ export function useReading(reader, paused = false, round = 0) {
 }
 
 /** @param {RecordReader} reader */
-export function readingProgress({ filtered, brokerFilter, matched, examined, scanned, remaining, skipped, undecoded, live }) {
-  // Brokers do not say how many records their filter has passed over.
-  const searched = brokerFilter ? plural(scanned, 'offset') : plural(examined, 'record');
+export function readingProgress({ filtered, hasBegun, search, matched, scanned, remaining, skipped, undecoded, live }) {
+  // The filter may yet be refused, and "0 matches" would be believed.
+  if (filtered && !hasBegun) return null;
+  // Brokers count the records that they pass over only in a search.
+  const searched = search.records > 0 ? plural(search.records, 'record') : plural(scanned, 'offset');
+  const notDecoded = undecoded + search.undecodedRecords;
   const parts = [
     filtered ? `${plural(matched, 'match', 'matches')} in ${searched}` : `${plural(matched, 'record')} read`,
     live && matched > ROWS_MAX && `newest ${formatCount(ROWS_MAX)} kept`,
     skipped > 0 && `up to ${formatCount(skipped)} skipped to keep up`,
-    undecoded > 0 && `${formatCount(undecoded)} not decoded`,
+    notDecoded > 0 && `${formatCount(notDecoded)} not decoded`,
     remaining > 0 && `up to ${formatCount(remaining)} not read yet`,
   ];
   return [

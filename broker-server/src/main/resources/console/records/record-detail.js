@@ -2,8 +2,7 @@
 // One record in full.
 
 import { BASE_URL } from '../lib/api.js';
-import { fromBase64, lenientText, revealInvisible } from '../lib/bytes.js';
-import { decode, FORMATS, schemaId } from '../lib/decode.js';
+import { fromBase64, lenientText, readableText, revealInvisible, schemaId } from '../lib/bytes.js';
 import { a, code, div, h2, header, section, strong } from '../lib/dom.js';
 import { formatBytes, formatCount, formatInstant } from '../lib/format.js';
 import { useCall, useQuery } from '../lib/query.js';
@@ -19,10 +18,11 @@ import { subjectLink } from '../schemas/subjects.js';
 import { actionButton, CopyButton, download, iconButton, segmented } from '../ui/controls.js';
 import { facts, inRow, muted, notice } from '../ui/layout.js';
 import { whenLoaded } from '../ui/problems.js';
-import { TextViewer, viewsOf } from '../ui/text-viewer.js';
+import { jsonViewer, TextViewer, viewsOf } from '../ui/text-viewer.js';
 import { h } from '../vendor/preact.js';
-import { decoded, drawPreview, previewOf } from './rows.js';
-import { fetchRecord, originOf, readable } from './schema-decoder.js';
+import { FORMATS, isFormat } from './formats.js';
+import { drawPreview, previewOf } from './rows.js';
+import { decodeAs, fetchRecord, originOf, readable } from './schema-decoder.js';
 
 const FIELD_BYTES_MAX = 3072;
 const HEADERS_MAX = 100;
@@ -38,15 +38,29 @@ async function loadRecord(topic, id, signal) {
   const { batch, record, json } = await fetchRecord(topic, { partition, offset: String(offset) }, signal);
   const bytes = fromBase64(record.value ?? '');
   const decodedBytes = json.value?.json ? new TextEncoder().encode(json.value.json) : undefined;
-  const format = param('values');
+  const [formatted] = await decodeAs({ topic: topic.topic, keys: param('keys'), values: param('values') }, [record], signal);
+  const isOpaque = !decodedBytes && readableText(bytes) === undefined;
+  // The chosen format is offered for text too, because binary formats can look like text.
+  const formats = Object.keys(FORMATS).filter(
+    (format) => (formatted.value?.json && format === param('values')) || (isOpaque && (format !== 'integer' || bytes.length <= 8)),
+  );
   /** @type {Record<string, string>} */
   const views = {
     ...(decodedBytes && { schema: 'Decoded' }),
     ...viewsOf(bytes),
-    // Binary formats can look like text.
-    ...(decode(bytes, format) && { [format]: FORMATS[format].title }),
+    ...Object.fromEntries(formats.map((format) => [format, FORMATS[format].title])),
   };
-  return { source: { topic: topic.topic, partition }, batch, record, json, bytes, decodedBytes, views };
+  return { source: { topic: topic.topic, partition }, batch, record, json, formatted, bytes, decodedBytes, views };
+}
+
+/** @param {{topic?: string, record: Api.Record, format: string}} props */
+function FormattedValue({ topic, record, format }) {
+  const query = useQuery((signal) => decodeAs({ topic, keys: '', values: format }, [record], signal), [], 0);
+  return whenLoaded(query, ([{ value }]) =>
+    value?.json
+      ? jsonViewer('Value', value.json)
+      : notice('warn', value?.error ?? `The value cannot be read as ${FORMATS[format].title}. It has another format, or more than 1 MiB.`),
+  );
 }
 
 /**
@@ -95,8 +109,9 @@ const deadLetterBox = (origin, place) =>
  * @param {string} id
  * @param {Awaited<ReturnType<typeof loadRecord>>} loaded
  */
-function drawRecord(topic, id, { source, batch, record, json, bytes, decodedBytes, views }) {
-  const view = [param('view'), param('values')].find((each) => Object.hasOwn(views, each)) ?? Object.keys(views)[0];
+function drawRecord(topic, id, { source, batch, record, json, formatted, bytes, decodedBytes, views }) {
+  const chosenFormat = formatted.value?.json ? param('values') : '';
+  const view = [param('view'), chosenFormat].find((each) => Object.hasOwn(views, each)) ?? Object.keys(views)[0];
   const origin = originOf(record);
   const shown = view === 'schema' && decodedBytes;
   /** @param {Part} part */
@@ -106,7 +121,7 @@ function drawRecord(topic, id, { source, batch, record, json, bytes, decodedByte
     Object.entries(json).map(([part, { error }]) => error && notice('warn', `The ${part} was not decoded: ${revealInvisible(error)}`)),
     Object.values(json).map(readingButtons),
     facts({
-      Key: bytesField(param('keys') ? decoded(record.key, param('keys')) : readable(record.key, json.key)),
+      Key: bytesField(readable(record.key, param('keys') ? formatted.key : json.key)),
       'Stored key': json.key?.json && !param('keys') && bytesField(record.key),
       'Key schema': schemaName('key'),
       'Key message': json.key?.messageName,
@@ -133,7 +148,9 @@ function drawRecord(topic, id, { source, batch, record, json, bytes, decodedByte
           (shown || views.text) && h(CopyButton, { text: () => lenientText(shown || bytes) }),
         ),
       ),
-      h(TextViewer, { key: view, title: 'Value', bytes: shown || bytes, view: shown ? 'json' : view }),
+      isFormat(view)
+        ? h(FormattedValue, { key: `${id} ${view}`, topic: source.topic, record, format: view })
+        : h(TextViewer, { key: view, title: 'Value', bytes: shown || bytes, view: shown ? 'json' : view }),
     ],
     inRow(
       h(CopyButton, { caption: 'Link', text: () => BASE_URL + hrefOf(['topics', source.topic], { record: id }) }),
@@ -150,7 +167,7 @@ function drawRecord(topic, id, { source, batch, record, json, bytes, decodedByte
 
 /** @param {{topic: Api.Topic, id: string}} props */
 export function RecordDetail({ topic, id }) {
-  const query = useQuery((signal) => loadRecord(topic, id, signal), [topic.topic, id, param('message')], 0);
+  const query = useQuery((signal) => loadRecord(topic, id, signal), [topic.topic, id, ...['message', 'keys', 'values'].map(param)], 0);
   return section(
     { class: 'card record-detail', 'aria-label': 'Record' },
     header(

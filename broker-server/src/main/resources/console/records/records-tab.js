@@ -3,7 +3,6 @@
 
 import { asError, BASE_URL } from '../lib/api.js';
 import { toBase64 } from '../lib/bytes.js';
-import { FORMATS } from '../lib/decode.js';
 import { a, div, header } from '../lib/dom.js';
 import { formatCount } from '../lib/format.js';
 import { security } from '../lib/login.js';
@@ -20,22 +19,18 @@ import { openDialog } from '../ui/overlays.js';
 import { errorNotice } from '../ui/problems.js';
 import { useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
-import { parseConditions } from './conditions.js';
 import { ExportDialog } from './export-dialog.js';
 import { parseColumns } from './fields.js';
+import { SHOWN_AS } from './formats.js';
 import { KeyLookup } from './key-lookup.js';
 import { RecordReader, ROWS_MAX } from './reader.js';
 import { readingProgress, useReading } from './reading-state.js';
 import { RecordDetail } from './record-detail.js';
 import { RecordList } from './record-list.js';
+import { keyField, searchFields, searchInAddress, unlessEmpty } from './search.js';
 
 const LANGUAGES = { shell: 'Command', curl: 'curl', java: 'Java', python: 'Python', node: 'Node.js' };
 const CLOCKS = Object.entries({ '': 'Appended', timestamp: 'Timestamp' });
-const SHOWN_AS = [
-  ['', 'Schema or text'],
-  ['raw', 'Stored bytes'],
-  ...Object.entries(FORMATS).map(([format, { title }]) => [format, title]),
-];
 const STARTS = Object.entries({ '': 'Newest, live', start: 'Beginning', time: 'A time', offset: 'An offset' });
 
 /**
@@ -99,11 +94,29 @@ function headerFilter([key, text]) {
   return { key, value: toBase64(text) };
 }
 
+/** @param {string} name of a parameter */
+function timeIn(name) {
+  const ms = Date.parse(param(name));
+  if (param(name) && Number.isNaN(ms)) throw new Error(`'${param(name)}' is not a time. Choose one in its field.`);
+  return param(name) ? String(ms) : undefined;
+}
+
+/**
+ * The range of the records' timestamps. Timestamps are not in order, so the read goes on to the topic's end.
+ * @returns {Api.Filter}
+ */
+function timeRange() {
+  const fromTimeMs = param('from') === 'time' ? timeIn('time') : undefined;
+  const toTimeMs = param('from') ? timeIn('until') : undefined;
+  if (Number(toTimeMs) <= Number(fromTimeMs)) throw new Error('Until must be later than Time.');
+  return { ...(fromTimeMs && { fromTimeMs }), ...(toTimeMs && { toTimeMs }) };
+}
+
 /** @returns {Api.Position | undefined} */
 function startPosition() {
   const from = param('from');
   if (from === 'offset') return { offset: String(parseWhole(param('offset') || '0')) };
-  if (from === 'time') return { timestampMs: String(Date.parse(param('time')) || 0) };
+  if (from === 'time') return { timestampMs: timeIn('time') ?? '0' };
   return from === 'start' ? { earliest: {} } : undefined;
 }
 
@@ -114,21 +127,21 @@ function startPosition() {
 function selectionInAddress({ topic = '', config: { schemaKey, schemaKeySubject, schemaValue } = {} }) {
   try {
     const headers = parsePairs(param('header')).map(headerFilter);
-    const filter = param('key') || headers.length > 0 ? { keyPrefix: toBase64(param('key')), headers } : undefined;
-    const [search, keys, values] = ['search', 'keys', 'values'].map(param);
-    const field = param('field').trim();
-    parseConditions(field); // Throws if it is malformed.
+    const filter = unlessEmpty({
+      ...(param('key') && { keyPrefix: toBase64(param('key')) }),
+      ...(headers.length > 0 && { headers }),
+      ...searchInAddress(),
+      ...timeRange(),
+    });
     return {
       topic,
       config: { schemaKey, schemaKeySubject, schemaValue },
       partitions: [...new Set(parseWholes(param('partition')))],
       start: startPosition(),
       filter,
-      search,
-      field,
       columns: parseColumns(param('columns')),
-      keys,
-      values,
+      keys: param('keys'),
+      values: param('values'),
     };
   } catch (thrown) {
     return asError(thrown);
@@ -140,16 +153,17 @@ const filterBar = () =>
     { class: 'stack', role: 'search' },
     div(
       { class: 'fields filters' },
-      h(ParamField, { name: 'search', label: 'Search', type: 'search', placeholder: 'Text in key, value or headers', size: 'half' }),
-      h(ParamField, { name: 'field', label: 'Field', placeholder: 'status = paid and total > 100', size: 'half' }),
+      searchFields('Text in key, value or headers'),
       h(ParamField, { name: 'columns', label: 'Columns', placeholder: 'type, data.id', size: 'half' }),
       h(ParamField, { name: 'from', label: 'From', choices: STARTS, size: 'narrow' }),
       param('from') === 'time' && h(ParamField, { name: 'time', label: 'Time', type: 'time', size: 'half' }),
       param('from') === 'offset' && h(ParamField, { name: 'offset', label: 'Offset', placeholder: '0', size: 'narrow' }),
+      param('from') && h(ParamField, { name: 'until', label: 'Until', type: 'time', size: 'half' }),
     ),
     div(
       { class: 'fields filters' },
       h(ParamField, { name: 'partition', label: 'Partitions', placeholder: 'all', size: 'narrow' }),
+      keyField(),
       h(ParamField, { name: 'key', label: 'Key prefix', size: 'narrow' }),
       h(ParamField, { name: 'header', label: 'Header', placeholder: 'name=value', size: 'narrow' }),
       h(ParamField, { name: 'keys', label: 'Keys as', choices: SHOWN_AS, size: 'narrow' }),

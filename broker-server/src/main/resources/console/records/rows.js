@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rows of the record list. A row keeps only the first bytes of its record; the details are fetched on demand.
 
-import { base64Size, binaryToBytes, fromBase64, readableText, revealInvisible, toBase64, toHex } from '../lib/bytes.js';
-import { decode, schemaId } from '../lib/decode.js';
+import { base64Size, binaryToBytes, readableText, revealInvisible, schemaId, toBase64, toHex } from '../lib/bytes.js';
 import { mark, span } from '../lib/dom.js';
 import { num } from '../lib/format.js';
 import { withLetters } from '../lib/json.js';
@@ -32,8 +31,12 @@ export const rowId = (row) => `${row.partition}/${row.offset}`;
  * @param {FieldPath[]} columns
  * @returns {Row}
  */
-export const rowOf = ({ record, ...place }, columns) => ({
-  ...place,
+export const rowOf = ({ record, partition, offset, timeMs, size, error }, columns) => ({
+  partition,
+  offset,
+  timeMs,
+  size,
+  error,
   timestampMs: record.timestampMs,
   key: previewOf(record.key),
   value: previewOf(record.value),
@@ -41,22 +44,12 @@ export const rowOf = ({ record, ...place }, columns) => ({
 });
 
 /**
- * Matches the text literally, in any case. The space after a name of JSON is free, because an open record shows one.
+ * Finds the text to highlight, in any case. The space after a name of JSON is free, as in the broker's search.
  * @param {string} text
  */
-export function searchPattern(text) {
+function searchPattern(text) {
   const literal = text.normalize().replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
   return new RegExp(`(${literal.replace(/": ?/g, '"\\s*:\\s*')})`, 'i');
-}
-
-/**
- * A key or value as JSON text, if it has this format.
- * @param {string | undefined} base64
- * @param {string} format
- */
-export function decoded(base64, format) {
-  const json = base64 && format && decode(fromBase64(base64), format);
-  return json ? toBase64(json) : base64;
 }
 
 /** @param {string | undefined} error of a schema */

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lets the broker turn records into JSON. It sends only those that seem to have a schema, so other topics cost no calls.
+// Lets the broker turn records into JSON. Unless a format is chosen, it sends only those that seem to have a schema, so other topics cost no calls.
 
 import { ApiError, asError, call } from '../lib/api.js';
-import { binaryToBytes, fromBase64, lenientText, readableText, toBase64 } from '../lib/bytes.js';
-import { schemaId } from '../lib/decode.js';
+import { base64Size, binaryToBytes, fromBase64, lenientText, readableText, schemaId, toBase64 } from '../lib/bytes.js';
 import { num } from '../lib/format.js';
 import { may } from '../lib/login.js';
 import { param } from '../lib/router.js';
 import { checkOf, PARTS } from '../orders/topic-config.js';
+import { isFormat, viewOf } from './formats.js';
 import { offsetIn, previewOf } from './rows.js';
 
 /** A request may have 4 MiB. Each record counts as at least 400 characters, which keeps them within 10,000. */
 const REQUEST_CHARS_MAX = 4_000_000;
 const RECORD_CHARS_MIN = 400;
+/** The broker decodes no more without a schema. */
+const FORMAT_BYTES_MAX = 1024 * 1024;
 
 /**
  * Where a dead letter comes from; undefined for other records.
@@ -49,12 +51,12 @@ export const readable = (base64, data) => (data?.json ? toBase64(data.json) : ba
 
 /**
  * Decodes the first records, at least one.
- * @param {string | undefined} topic
+ * @param {Api.DecodeRequest} request without its records
  * @param {Api.Record[]} all
  * @param {AbortSignal} signal
  * @returns {Promise<Api.DecodedRecord[]>}
  */
-async function decodeSome(topic, all, signal) {
+async function decodeSome(request, all, signal) {
   let chars = 0;
   const end = all.findIndex((record) => {
     chars += Math.max(RECORD_CHARS_MIN, JSON.stringify(record).length);
@@ -64,11 +66,30 @@ async function decodeSome(topic, all, signal) {
   const records = end < 0 ? all : all.slice(0, end);
   const messageName = param('message') || undefined;
   try {
-    return (await call('SchemaService/Decode', { topic, records, messageName, includeDefaults: true }, signal)).records ?? [{}];
+    return (await call('SchemaService/Decode', { ...request, records, messageName, includeDefaults: true }, signal)).records ?? [{}];
   } catch (thrown) {
     if (thrown instanceof ApiError && thrown.permanent) return records.map(() => ({ value: { error: thrown.message } }));
     throw thrown;
   }
+}
+
+/**
+ * Decodes the keys and values for which a format is chosen. It fails only if a later try may succeed.
+ * @param {{topic?: string, keys: string, values: string}} choices
+ * @param {Api.Record[]} records
+ * @param {AbortSignal} signal
+ * @returns {Promise<Api.DecodedRecord[]>} one for each; a part of another form is absent
+ */
+export async function decodeAs({ topic, keys, values }, records, signal) {
+  if (!isFormat(keys) && !isFormat(values)) return records.map(() => ({}));
+  /** @type {(choice: string, base64?: string) => string | undefined} */
+  const sent = (choice, base64) => (isFormat(choice) && base64Size(base64) <= FORMAT_BYTES_MAX ? base64 : undefined);
+  const request = { topic, keyView: viewOf(keys || 'raw'), valueView: viewOf(values || 'raw') };
+  const parts = records.map(({ key, value }) => ({ key: sent(keys, key), value: sent(values, value) }));
+  /** @type {Api.DecodedRecord[]} */
+  const results = [];
+  while (results.length < parts.length) results.push(...(await decodeSome(request, parts.slice(results.length), signal)));
+  return results;
 }
 
 /**
@@ -125,7 +146,7 @@ export class SchemaDecoder {
     for (const [topic, left] of Map.groupBy(wanted, (each) => each.topic)) {
       while (left.length > 0) {
         const answers = await decodeSome(
-          topic,
+          { topic },
           left.map((each) => each.record),
           signal,
         );

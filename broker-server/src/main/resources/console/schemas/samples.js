@@ -3,7 +3,6 @@
 // A type that contains itself gives undefined, and whatever holds it leaves it out.
 
 import { fromBase64, lenientText } from '../lib/bytes.js';
-import { Input } from '../lib/decode.js';
 
 /** @typedef {ReturnType<typeof JSON.parse>} Json */
 /** @typedef {(type: unknown, make: () => unknown) => unknown} Expand */
@@ -126,6 +125,37 @@ function jsonSample(texts, expand) {
     return parts[0] ?? node.minimum ?? SCALARS[node.format] ?? SCALARS[type] ?? null;
   };
   return sample({ $ref: '#' }, '');
+}
+
+/** Reads Protobuf's wire format. Every read past the end throws. */
+class Input {
+  #at = 0;
+  #bytes;
+
+  /** @param {Uint8Array} bytes */
+  constructor(bytes) {
+    this.#bytes = bytes;
+  }
+
+  get left() {
+    return this.#bytes.length - this.#at;
+  }
+
+  /** @param {number | bigint} count */
+  take(count) {
+    if (count > this.left) throw new RangeError('too short');
+    this.#at += Number(count);
+    return this.#bytes.subarray(this.#at - Number(count), this.#at);
+  }
+
+  varint() {
+    for (let value = 0n, shift = 0n; shift < 70n; shift += 7n) {
+      const [byte] = this.take(1);
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+    throw new RangeError('too long');
+  }
 }
 
 /** A message of descriptor.proto, with its fields by number. */

@@ -3,7 +3,7 @@
 
 import { delay } from '../lib/api.js';
 import { button, code, div, input, label, option, select, small, span, textarea } from '../lib/dom.js';
-import { fromTimeInput, toTimeInput } from '../lib/format.js';
+import { fromTimeInput, toTimeInput, zoneName } from '../lib/format.js';
 import { currentPath, param, setParams } from '../lib/router.js';
 import { useId, useLayoutEffect, useState } from '../vendor/hooks.js';
 import { h } from '../vendor/preact.js';
@@ -63,7 +63,7 @@ export function FormField({ field, value, onChange }) {
   };
   return div(
     { class: `field ${field.size ?? ''}` },
-    label({ for: id }, field.label),
+    label({ for: id }, field.type === 'time' ? `${field.label} (${zoneName()})` : field.label),
     control(),
     field.help && small({ id: `${id}-help` }, field.help),
   );

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows bytes as JSON, text or hex. Large content is shown in parts, so that it never freezes the page.
 
-import { hexDump, lenientText, readableText, revealInvisible, strictText } from '../lib/bytes.js';
-import { decode, FORMATS, withoutPrefix } from '../lib/decode.js';
+import { hexDump, lenientText, readableText, revealInvisible, strictText, withoutPrefix } from '../lib/bytes.js';
 import { button, div, pre, span } from '../lib/dom.js';
 import { foldedJson, indentJson, isJson, withLetters } from '../lib/json.js';
 import { useMemo, useState } from '../vendor/hooks.js';
@@ -45,7 +44,7 @@ function partOf(bytes, view, part) {
     const end = (part + 1) * PART_HEX_BYTES;
     return { content: inBlocks(hexDump(bytes, part * PART_HEX_BYTES, end)), more: bytes.length > end };
   }
-  const text = decode(bytes, view) ?? lenientText(view === 'json' ? withoutPrefix(bytes) : bytes);
+  const text = lenientText(view === 'json' ? withoutPrefix(bytes) : bytes);
   const { content, more } = textPart(view !== 'text' ? indentJson(withLetters(text), (part + 1) * PART_CHARS) : text, part);
   const colored = view !== 'text' && part === 0 && content.length <= COLORED_CHARS_MAX;
   return { content: colored ? foldedJson(content) : inBlocks(content), more };
@@ -59,14 +58,10 @@ function partOf(bytes, view, part) {
 export function viewsOf(bytes) {
   const text = readableText(bytes);
   if (text !== undefined) return { ...(isJson(text) && { json: 'JSON' }), text: 'Text', hex: 'Hex' };
-  const formats = Object.entries(FORMATS)
-    .filter(([format]) => decode(bytes, format))
-    .map(([format, { title }]) => [format, title]);
   return {
     ...(isJson(readableText(withoutPrefix(bytes)) ?? '') && { json: 'JSON' }),
     hex: 'Hex',
     ...(strictText(bytes) !== undefined && { text: 'Text' }),
-    ...Object.fromEntries(formats),
   };
 }
 
