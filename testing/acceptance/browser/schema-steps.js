@@ -164,9 +164,13 @@ async function decodesAPlainTopicAndItsDeadLetters(user) {
   await until('the letter is there', async () => (await call('QueueService/ListDeadLetters', { group: queue.group })).deadLetters);
   await user.open('queues/tills/dead-letters');
   await user.sees(json, user.row('receipts/0@0'));
+  await user.fill({ Field: 'status = lost' });
+  await user.sees('Redrive 1 match');
   await user.click('0@0');
   await user.sees(json, user.records);
   await user.sees('receipts-value version 1', user.detail);
+  await user.fill({ Field: 'status = lost' });
+  await user.sees('1 match in 1 record');
   await user.open('schemas');
   await call('QueueService/DeleteQueueGroup', { group: queue.group });
 }

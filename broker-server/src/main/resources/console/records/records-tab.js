@@ -154,16 +154,20 @@ const filterBar = () =>
     div(
       { class: 'fields filters' },
       searchFields('Text in key, value or headers'),
+      keyField(),
       h(ParamField, { name: 'columns', label: 'Columns', placeholder: 'type, data.id', size: 'half' }),
       h(ParamField, { name: 'from', label: 'From', choices: STARTS, size: 'narrow' }),
-      param('from') === 'time' && h(ParamField, { name: 'time', label: 'Time', type: 'time', size: 'half' }),
-      param('from') === 'offset' && h(ParamField, { name: 'offset', label: 'Offset', placeholder: '0', size: 'narrow' }),
-      param('from') && h(ParamField, { name: 'until', label: 'Until', type: 'time', size: 'half' }),
     ),
+    param('from') &&
+      div(
+        { class: 'fields filters' },
+        param('from') === 'time' && h(ParamField, { name: 'time', label: 'Time', type: 'time', size: 'half' }),
+        param('from') === 'offset' && h(ParamField, { name: 'offset', label: 'Offset', placeholder: '0', size: 'narrow' }),
+        h(ParamField, { name: 'until', label: 'Until', type: 'time', size: 'half' }),
+      ),
     div(
       { class: 'fields filters' },
       h(ParamField, { name: 'partition', label: 'Partitions', placeholder: 'all', size: 'narrow' }),
-      keyField(),
       h(ParamField, { name: 'key', label: 'Key prefix', size: 'narrow' }),
       h(ParamField, { name: 'header', label: 'Header', placeholder: 'name=value', size: 'narrow' }),
       h(ParamField, { name: 'keys', label: 'Keys as', choices: SHOWN_AS, size: 'narrow' }),
