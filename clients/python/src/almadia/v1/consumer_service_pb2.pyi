@@ -149,10 +149,12 @@ class ResolveOffsetsRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ..., position: _Optional[_Union[_record_pb2.Position, _Mapping]] = ...) -> None: ...
 
 class ResolveOffsetsResponse(_message.Message):
-    __slots__ = ["offsets"]
+    __slots__ = ["offsets", "partitions"]
     OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     offsets: _containers.RepeatedCompositeFieldContainer[ResolvedOffset]
-    def __init__(self, offsets: _Optional[_Iterable[_Union[ResolvedOffset, _Mapping]]] = ...) -> None: ...
+    partitions: int
+    def __init__(self, offsets: _Optional[_Iterable[_Union[ResolvedOffset, _Mapping]]] = ..., partitions: _Optional[int] = ...) -> None: ...
 
 class ResolvedOffset(_message.Message):
     __slots__ = ["added", "failure", "high_watermark", "log_end_offset", "log_start_offset", "offset", "partition"]

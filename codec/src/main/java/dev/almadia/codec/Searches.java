@@ -5,20 +5,25 @@ import dev.almadia.v1.Filter;
 import dev.almadia.v1.SearchReport;
 import dev.almadia.v1.View;
 
-/** The rules of the API's filters and search reports that readers need too. */
+/** The rules of the API's filters and search reports that brokers and readers share. */
 public final class Searches {
   private Searches() {}
 
   /** Whether the filter asks for more than a stored key's prefix and headers. */
   public static boolean isSearch(Filter filter) {
-    boolean hasKeyView =
-        filter.getKeyView() != View.VIEW_UNSPECIFIED && filter.getKeyView() != View.VIEW_STORED;
     return filter.hasKey()
         || !filter.getText().isEmpty()
         || !filter.getWhere().isEmpty()
         || filter.hasFromTimeMs()
         || filter.hasToTimeMs()
-        || (hasKeyView && !filter.getKeyPrefix().isEmpty());
+        || hasDecodedPrefix(filter);
+  }
+
+  /** Whether the filter's key prefix also applies to decoded keys. */
+  public static boolean hasDecodedPrefix(Filter filter) {
+    return !filter.getKeyPrefix().isEmpty()
+        && filter.getKeyView() != View.VIEW_UNSPECIFIED
+        && filter.getKeyView() != View.VIEW_STORED;
   }
 
   /** Whether a record lies in the filter's time range. Its timestamp is 0 if it has none. */

@@ -13,7 +13,6 @@ import dev.almadia.broker.metadata.core.topics.GroupNames;
 import dev.almadia.broker.metadata.core.topics.QueueChecks;
 import dev.almadia.broker.metadata.core.topics.RedriveGroups;
 import dev.almadia.broker.partition.core.record.RecordFilter;
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
@@ -24,6 +23,7 @@ import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.PageBytes;
 import dev.almadia.broker.transport.grpc.QuotaGate;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.StoredQueueGroup;
 import dev.almadia.v1.DeadLetter;
 import dev.almadia.v1.DeadLetterId;
@@ -173,8 +173,8 @@ final class LetterHandler {
 
   private static void count(
       ListDeadLettersResponse.Builder page, LetterStore.Stretch read, LetterStore.Wanted wanted) {
-    if (Search.isSearch(wanted.filter())) {
-      page.setSearch(Search.add(page.getSearch(), read.search()));
+    if (Searches.isSearch(wanted.filter())) {
+      page.setSearch(Searches.add(page.getSearch(), read.search()));
     }
   }
 

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.v1.CompressedRecords;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.Durability;

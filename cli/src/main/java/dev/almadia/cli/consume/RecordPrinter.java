@@ -10,7 +10,6 @@ import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.GlobalOptions;
 import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Yaml;
-import dev.almadia.client.KeyHash;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.Searches;
 import dev.almadia.codec.text.DecodedJson;
@@ -156,20 +155,6 @@ final class RecordPrinter {
                 : lookup.partitionsOf(topic));
   }
 
-  /**
-   * Adds the topic's number of partitions to a record that produce would place elsewhere. With it,
-   * produce keeps the partition if the numbers agree.
-   */
-  private void notePlacement(JsonObject json, TopicLookup lookup, String topic, ReadRecord read) {
-    if (!read.record().hasKey()) {
-      return;
-    }
-    int count = partitionCount(lookup, topic, read);
-    if (count > 0 && KeyHash.partition(read.record().getKey(), count) != read.partition()) {
-      json.addProperty("partitions", count);
-    }
-  }
-
   private byte[] document(
       GlobalOptions.Format form,
       TopicLookup lookup,
@@ -179,8 +164,11 @@ final class RecordPrinter {
     var source =
         new RecordJson.Source(
             topic, read.partition(), read.offset(), read.appendTimeMs(), read.transactionId());
-    JsonObject plain = RecordJson.of(source, read.record());
-    notePlacement(plain, lookup, topic, read);
+    JsonObject plain =
+        RecordJson.of(
+            source,
+            read.record(),
+            read.record().hasKey() ? partitionCount(lookup, topic, read) : 0);
     boolean isPlain = !decoded.hasKey() && !decoded.hasValue();
     Supplier<String> line =
         () ->

@@ -363,7 +363,8 @@ class DirectProducerTest {
     "abc, 479470107"
   })
   void hashesAreThoseOfTheBroker(String key, int hash) {
-    assertThat(KeyHash.hash(ByteString.copyFromUtf8(key))).isEqualTo(hash);
+    assertThat(KeyHash.partition(ByteString.copyFromUtf8(key), 1_000))
+        .isEqualTo((hash & Integer.MAX_VALUE) % 1_000);
   }
 
   /** Sends to one partition, each record alone, until something is true. */

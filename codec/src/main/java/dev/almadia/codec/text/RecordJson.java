@@ -11,6 +11,7 @@ import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
@@ -67,6 +68,22 @@ public final class RecordJson {
     }
     if (record.getHeadersCount() > 0) {
       object.add("headers", headers(record));
+    }
+    return object;
+  }
+
+  /**
+   * Adds the topic's number of partitions to the line of a record that produce would place
+   * elsewhere. With it, produce keeps the partition if the numbers agree.
+   *
+   * @param partitions 0 if it is unknown
+   */
+  public static JsonObject of(Source source, Record record, int partitions) {
+    JsonObject object = of(source, record);
+    if (record.hasKey()
+        && partitions > 0
+        && Murmur2.partition(record.getKey(), partitions) != source.partition()) {
+      object.addProperty("partitions", partitions);
     }
     return object;
   }

@@ -7,7 +7,6 @@ import dev.almadia.broker.coordinator.core.GroupErrors;
 import dev.almadia.broker.coordinator.session.OwnedPartition.Phase;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.read.PartitionPoller;
 import dev.almadia.broker.partition.read.PartitionReader;
 import dev.almadia.broker.partition.read.ReadTurns;
@@ -18,6 +17,7 @@ import dev.almadia.broker.routing.Retryable;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.GroupSource;
 import dev.almadia.internal.v1.OffsetResult;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
@@ -235,7 +235,7 @@ final class RecordSender {
     return mayDeliver()
         && memory.mayRead()
         && bufferedBytes < ReadTurns.BUFFER_BYTES_MAX / 2
-        && (!Search.isSearch(options.getFilter()) || hasQuota.getAsBoolean());
+        && (!Searches.isSearch(options.getFilter()) || hasQuota.getAsBoolean());
   }
 
   private void read(OwnedPartition partition) {

@@ -14,6 +14,7 @@ import dev.almadia.broker.partition.log.Scan;
 import dev.almadia.broker.routing.Async;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.ReadPool;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.v1.EmptyReason;
@@ -146,7 +147,7 @@ final class LocalFetch {
 
   private void read(GroupView view) {
     Scan.Range range = read.range(view.groupId(), offset).until(partition.stableEnd(view));
-    if (Search.isSearch(spec.getFilter())) {
+    if (Searches.isSearch(spec.getFilter())) {
       Async.whenDone(
           decoders.open(read.topic(), spec.getFilter(), read.call()),
           decoder ->
@@ -277,7 +278,7 @@ final class LocalFetch {
 
   private OpaqueFetchResponse.Builder response(GroupView view, SegmentList list) {
     OpaqueFetchResponse.Builder response = OpaqueFetchResponse.newBuilder();
-    if (Search.isSearch(spec.getFilter())) {
+    if (Searches.isSearch(spec.getFilter())) {
       response.setSearch(searched);
     }
     return response

@@ -10,7 +10,6 @@ import dev.almadia.broker.metadata.core.features.Features;
 import dev.almadia.broker.partition.core.record.CodecSet;
 import dev.almadia.broker.partition.core.record.RecordFilter;
 import dev.almadia.broker.partition.core.record.RecordSetScanner;
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.partition.log.ReadCursor;
 import dev.almadia.broker.partition.log.Scan;
@@ -28,6 +27,7 @@ import dev.almadia.broker.transport.grpc.DataMethods;
 import dev.almadia.broker.transport.grpc.Forwarder;
 import dev.almadia.broker.transport.grpc.GrpcServers;
 import dev.almadia.broker.transport.grpc.QuotaGate;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.raft.core.Role;
 import dev.almadia.raft.shard.GroupView;
@@ -155,7 +155,7 @@ public final class PartitionReader {
     Read read = new Read(knownTopic, limits, call);
     return read.start()
         .thenApply(response -> {
-          if (Search.isSearch(spec.getFilter())) {
+          if (Searches.isSearch(spec.getFilter())) {
             settleSearch(response, call);
           }
           checkFits(response, call.clientBytesMax());

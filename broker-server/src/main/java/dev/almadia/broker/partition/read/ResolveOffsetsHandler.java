@@ -103,7 +103,8 @@ public final class ResolveOffsetsHandler {
     if (now != null && now.topicId() != topic.topicId()) {
       return Async.refused(TopicNames.notFound(broker.image(), topic.name()));
     }
-    ResolveOffsetsResponse.Builder response = ResolveOffsetsResponse.newBuilder();
+    ResolveOffsetsResponse.Builder response =
+        ResolveOffsetsResponse.newBuilder().setPartitions(topic.partitions().size());
     for (int item = 0; item < offsets.size(); item++) {
       Decision<ResolvedOffset> found = offsets.get(item);
       response.addOffsets(

@@ -5,7 +5,6 @@ import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Errors;
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.log.PooledBuffers;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.routing.GoAwayNotifier;
@@ -15,6 +14,7 @@ import dev.almadia.broker.transport.grpc.Answers;
 import dev.almadia.broker.transport.grpc.CallContext;
 import dev.almadia.broker.transport.grpc.QuotaGate;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.codec.Searches;
 import dev.almadia.internal.v1.OpaqueFetchResponse;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpaqueSubscribedRecords;
@@ -355,7 +355,7 @@ final class SubscribeSession {
       servedBy = response.getServedBy();
       if (response.hasSearch()) {
         searched =
-            searched == null ? response.getSearch() : Search.add(searched, response.getSearch());
+            searched == null ? response.getSearch() : Searches.add(searched, response.getSearch());
       }
       if (response.getBatchesCount() > 0) {
         sentNanos = broker.nanoTime();

@@ -34,10 +34,11 @@ final class RecordEncoder implements ResponseStream.Encoder {
 
   private record Read(RecordJson.Source source, Record record) {}
 
-  /** The topic that the lines name, their framing, and their greatest number. */
-  record Output(String topic, StreamFormat format, long recordsMax) {}
+  /** The topic and its number of partitions, and the framing and greatest number of the lines. */
+  record Output(String topic, int partitions, StreamFormat format, long recordsMax) {}
 
   private final String topic;
+  private final int partitions;
   private final RecordSelection selection;
   private final StreamFormat format;
   private final Cursor cursor;
@@ -49,6 +50,7 @@ final class RecordEncoder implements ResponseStream.Encoder {
     this.selection = selection;
     this.decoding = decoding;
     this.topic = output.topic();
+    this.partitions = output.partitions();
     this.format = output.format();
     this.cursor = cursor;
     this.recordsLeft = output.recordsMax();
@@ -161,7 +163,8 @@ final class RecordEncoder implements ResponseStream.Encoder {
       DecodedRecord result =
           decoded.isEmpty() ? DecodedRecord.getDefaultInstance() : decoded.remove();
       return format.message(
-          DecodedJson.line(RecordJson.of(read.source(), read.record()), read.record(), result),
+          DecodedJson.line(
+              RecordJson.of(read.source(), read.record(), partitions), read.record(), result),
           cursor::toString);
     }
 

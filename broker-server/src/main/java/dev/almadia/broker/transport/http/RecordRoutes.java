@@ -99,15 +99,16 @@ final class RecordRoutes {
             .orElse(Long.MAX_VALUE);
     RecordDecoding decoding =
         new RecordDecoding(exchange, rpcs, topic, RecordSelection.isSearch(request));
-    new ResumableSubscription(exchange, rpcs, subscription.build())
-        .start(
-            request.text("offsets").orElse(""),
-            cursor ->
-                new RecordEncoder(
-                    new RecordEncoder.Output(topic, StreamFormat.of(request), count),
-                    cursor,
-                    selection,
-                    decoding));
+    var stream = new ResumableSubscription(exchange, rpcs, subscription.build());
+    stream.start(
+        request.text("offsets").orElse(""),
+        cursor ->
+            new RecordEncoder(
+                new RecordEncoder.Output(
+                    topic, stream.partitionCount(), StreamFormat.of(request), count),
+                cursor,
+                selection,
+                decoding));
   }
 
   /** Records are not sorted by timestamp, so the last one of a time range may be anywhere. */

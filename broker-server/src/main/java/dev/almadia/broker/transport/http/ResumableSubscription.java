@@ -38,6 +38,8 @@ final class ResumableSubscription {
   /** The partitions that were added after the topic's creation. */
   private final Set<Integer> added = new HashSet<>();
 
+  private int partitionCount;
+
   ResumableSubscription(Exchange exchange, Rpcs rpcs, SubscribeRequest request) {
     this.exchange = exchange;
     this.rpcs = rpcs;
@@ -61,6 +63,11 @@ final class ResumableSubscription {
         catchUp(Collections.max(resumed.keySet()), () -> resolveStarts(subscribe));
       }
     });
+  }
+
+  /** The topic's number of partitions when the start was resolved; 0 before. */
+  int partitionCount() {
+    return partitionCount;
   }
 
   /**
@@ -166,8 +173,9 @@ final class ResumableSubscription {
         lookup.build().toByteString(),
         response -> {
           Map<Integer, Long> offsets = new LinkedHashMap<>();
-          for (ResolvedOffset found :
-              JsonMessages.parse(ResolveOffsetsResponse.parser(), response).getOffsetsList()) {
+          var resolved = JsonMessages.parse(ResolveOffsetsResponse.parser(), response);
+          partitionCount = resolved.getPartitions();
+          for (ResolvedOffset found : resolved.getOffsetsList()) {
             if (found.hasFailure()) {
               throw HttpFailure.of(Statuses.errorOf(found.getFailure()));
             }

@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.FieldMask;
-import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
 import dev.almadia.codec.Codecs;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.CompressedRecords;
 import dev.almadia.v1.CreateQueueGroupRequest;

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.broker.partition.core.record.Murmur2;
 import dev.almadia.broker.server.BrokerClusterTest;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.grpc.Statuses;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.OpenProducerRequest;
 import dev.almadia.v1.PartitionResult;

@@ -15,6 +15,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import dev.almadia.broker.server.TestCluster;
 import dev.almadia.broker.transport.http.RawHttp.Response;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.v1.AccessServiceProto;
 import dev.almadia.v1.ClusterServiceProto;
 import dev.almadia.v1.ConsumerServiceGrpc;
@@ -502,6 +503,17 @@ class HttpApiTest {
         .as("one time alone is a position, at which a program can continue")
         .hasSize(2)
         .endsWith("{\"end\":{\"offsets\":\"0:1\"}}");
+  }
+
+  @Test
+  void aRecordOutsideThePartitionOfItsKeyNamesTheNumberOfPartitions() throws Exception {
+    String path = topic("placed", 2);
+    call("POST" + path, json("[{key:k,partition:0},{key:k,partition:1}]").toString(), LINES);
+    int other = 1 - Murmur2.partition(ByteString.copyFromUtf8("k"), 2);
+
+    assertThat(call("GET" + path + "?partition=" + other, "").text()).contains("\"partitions\":2");
+    assertThat(call("GET" + path + "?partition=" + (1 - other), "").text())
+        .doesNotContain("partitions");
   }
 
   @Test

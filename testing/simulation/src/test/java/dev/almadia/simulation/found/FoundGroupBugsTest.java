@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
-import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.simulation.cluster.BrokerLimits;
 import dev.almadia.simulation.cluster.ClusterOptions;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.queue;
 
-import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.QueueEmptyReason;

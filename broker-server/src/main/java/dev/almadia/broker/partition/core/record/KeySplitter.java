@@ -3,6 +3,7 @@ package dev.almadia.broker.partition.core.record;
 
 import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.core.WireReader;
+import dev.almadia.codec.Murmur2;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -6,6 +6,7 @@ import dev.almadia.broker.core.BrokerException;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
 import dev.almadia.broker.core.Errors;
+import dev.almadia.codec.Searches;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Filter;
@@ -57,23 +58,9 @@ public final class Search {
     fields = filter.getWhere().isEmpty() ? null : new FieldSearch(filter.getWhere(), zone);
   }
 
-  /** Whether the filter has more than a key prefix and headers. */
-  public static boolean isSearch(Filter filter) {
-    return readsKeys(filter)
-        || readsValues(filter)
-        || filter.hasFromTimeMs()
-        || filter.hasToTimeMs();
-  }
-
   /** Whether a condition looks at decoded keys. */
   public static boolean readsKeys(Filter filter) {
-    return filter.hasKey() || !filter.getText().isEmpty() || hasDecodedPrefix(filter);
-  }
-
-  private static boolean hasDecodedPrefix(Filter filter) {
-    return !filter.getKeyPrefix().isEmpty()
-        && filter.getKeyView() != View.VIEW_UNSPECIFIED
-        && filter.getKeyView() != View.VIEW_STORED;
+    return filter.hasKey() || !filter.getText().isEmpty() || Searches.hasDecodedPrefix(filter);
   }
 
   /** Whether a condition looks at decoded values. */
@@ -119,26 +106,9 @@ public final class Search {
     }
   }
 
-  /** The sum of two reports. */
-  public static SearchReport add(SearchReport a, SearchReport b) {
-    SearchReport.Builder sum =
-        a.toBuilder()
-            .setRecords(a.getRecords() + b.getRecords())
-            .setBytes(a.getBytes() + b.getBytes())
-            .setUndecodedRecords(a.getUndecodedRecords() + b.getUndecodedRecords())
-            .setBinaryRecords(a.getBinaryRecords() + b.getBinaryRecords())
-            .setJsonValues(a.getJsonValues() + b.getJsonValues())
-            .setNotJsonValues(a.getNotJsonValues() + b.getNotJsonValues())
-            .setUncomparedValues(a.getUncomparedValues() + b.getUncomparedValues());
-    b.getValuesWithFieldMap()
-        .forEach((field, count) ->
-            sum.putValuesWithField(field, a.getValuesWithFieldOrDefault(field, 0) + count));
-    return sum.build();
-  }
-
   /** All that it has looked at. */
   public SearchReport report() {
-    return fields == null ? report.build() : add(report.build(), fields.report());
+    return fields == null ? report.build() : Searches.add(report.build(), fields.report());
   }
 
   /** The bytes of the records that it has looked at, and of their decoded forms. */
@@ -149,8 +119,7 @@ public final class Search {
   public boolean matches(Record record, long appendTimeMs) {
     int bytes = record.getSerializedSize();
     report.setRecords(report.getRecords() + 1).setBytes(report.getBytes() + bytes);
-    if (!isInRange(record.getTimestampMs() == 0 ? appendTimeMs : record.getTimestampMs())
-        || !hasHeaders(record)) {
+    if (!Searches.isInRange(filter, record.getTimestampMs(), appendTimeMs) || !hasHeaders(record)) {
       return false;
     }
     boolean isTooLarge = decodes && bytes > DECODED_BYTES_MAX;
@@ -170,11 +139,6 @@ public final class Search {
       report.setBinaryRecords(report.getBinaryRecords() + 1);
     }
     return false;
-  }
-
-  private boolean isInRange(long timeMs) {
-    return (!filter.hasFromTimeMs() || timeMs >= filter.getFromTimeMs())
-        && (!filter.hasToTimeMs() || timeMs < filter.getToTimeMs());
   }
 
   private boolean hasHeaders(Record record) {
@@ -218,7 +182,7 @@ public final class Search {
               || (!json.isEmpty() && (content.equals(key) || json.equals(compactKey)));
       boolean hasPrefix =
           record.getKey().startsWith(filter.getKeyPrefix())
-              || (hasDecodedPrefix(filter)
+              || (Searches.hasDecodedPrefix(filter)
                   && (content.startsWith(keyPrefix) || json.startsWith(keyPrefix)));
       if (record.hasKey() && isEqual && hasPrefix) {
         return true;

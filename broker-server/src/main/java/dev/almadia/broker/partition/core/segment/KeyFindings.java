@@ -2,7 +2,7 @@
 package dev.almadia.broker.partition.core.segment;
 
 import dev.almadia.broker.metadata.core.TopicImage;
-import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.internal.v1.FindKeyResponse;
 import dev.almadia.v1.GetLatestResponse;
 import java.util.Comparator;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.transport.core.ByteSlice;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.internal.v1.OpaqueRecordBatch;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
 import dev.almadia.v1.ErrorReason;

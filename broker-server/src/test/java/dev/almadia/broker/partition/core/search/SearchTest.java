@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.entry;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import dev.almadia.codec.Searches;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Filter;
@@ -234,7 +235,7 @@ class SearchTest {
   @Test
   void aPrefixLooksAtDecodedKeysOnlyIfAViewIsNamed() {
     Filter.Builder prefix = Filter.newBuilder().setKeyPrefix(bytes("an"));
-    assertThat(Search.isSearch(prefix.build())).isFalse();
+    assertThat(Searches.isSearch(prefix.build())).isFalse();
     assertThat(findsKey(prefix.clone().setText("ann"), "\"ann\"")).isFalse();
     assertThat(findsKey(prefix.setKeyView(View.VIEW_SCHEMA), "\"ann\"")).isTrue();
   }

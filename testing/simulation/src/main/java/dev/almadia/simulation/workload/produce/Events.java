@@ -2,7 +2,7 @@
 package dev.almadia.simulation.workload.produce;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.history.Value;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.Caller;

@@ -2,7 +2,7 @@
 package dev.almadia.simulation.workload.produce;
 
 import com.google.protobuf.ByteString;
-import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.history.Outcome;
 import dev.almadia.history.PartitionId;
 import dev.almadia.history.Produce;

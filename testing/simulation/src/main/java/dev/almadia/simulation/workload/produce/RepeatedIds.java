@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.simulation.workload.produce;
 
-import dev.almadia.broker.partition.core.record.Murmur2;
+import dev.almadia.codec.Murmur2;
 import dev.almadia.simulation.kernel.SimRandom;
 import dev.almadia.simulation.workload.ResponseChecks;
 import dev.almadia.v1.PartitionResult;

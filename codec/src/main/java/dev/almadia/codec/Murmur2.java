@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.almadia.broker.partition.core.record;
+package dev.almadia.codec;
+
+import com.google.protobuf.ByteString;
 
 /**
  * 32-bit murmur2 with the seed of Kafka's default partitioner, so a key maps to the same partition
@@ -39,6 +41,11 @@ public final class Murmur2 {
     h *= M;
     h ^= h >>> 15;
     return h;
+  }
+
+  /** The partition of a key. */
+  public static int partition(ByteString key, int partitions) {
+    return partition(key.toByteArray(), 0, key.size(), partitions);
   }
 
   public static int partition(byte[] data, int offset, int length, int partitions) {
