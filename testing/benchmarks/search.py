@@ -41,7 +41,7 @@ def write_orders(path: pathlib.Path, count: int) -> int:
 
 def timed(command: str, matches: int) -> float:
     began = time.monotonic()
-    lines = subprocess.run(command, shell=True, check=True, stdout=subprocess.PIPE, text=True, timeout=600).stdout.splitlines()
+    lines = subprocess.run(command, shell=True, check=True, capture_output=True, text=True, timeout=600).stdout.splitlines()
     seconds = time.monotonic() - began
     demand(sum(WANTED in line for line in lines) == matches, f"{command} prints {len(lines)} lines for {matches} matches")
     return seconds
@@ -65,7 +65,7 @@ def main() -> None:
         consume = f"ALMADIA_HEAP_OPTS=-Xmx64m {ALMADIA} consume orders --until-end --server {cluster.servers()}"
         curl = f"curl -sSf 'http://127.0.0.1:{cluster.http[1]}/v1/topics/orders/records?from=start&to=end&%s'"
         commands = {
-            "`kcat \\| grep`": f"kcat -C -q -e -b {kafka} -t orders | grep -i {WANTED}",
+            "`kcat \\| grep`": f"kcat -C -q -e -b {kafka} -t orders | grep {WANTED}",
             "`consume --key`": f"{consume} --key {WANTED}",
             "`consume --search`": f"{consume} --search {WANTED}",
             "`consume --where`": f"{consume} --where 'customer = {WANTED}'",

@@ -137,6 +137,7 @@ class AccessRulesTest {
             "SessionContext",
             "SubjectRights",
             "Subscription",
+            "TopicDecoders",
             "Visibility");
   }
 
