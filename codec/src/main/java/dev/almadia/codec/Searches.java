@@ -11,19 +11,14 @@ public final class Searches {
 
   /** Whether the filter asks for more than a stored key's prefix and headers. */
   public static boolean isSearch(Filter filter) {
+    boolean hasKeyView =
+        filter.getKeyView() != View.VIEW_UNSPECIFIED && filter.getKeyView() != View.VIEW_STORED;
     return filter.hasKey()
         || !filter.getText().isEmpty()
         || !filter.getWhere().isEmpty()
         || filter.hasFromTimeMs()
         || filter.hasToTimeMs()
-        || hasDecodedPrefix(filter);
-  }
-
-  /** Whether the filter's key prefix also applies to decoded keys. */
-  public static boolean hasDecodedPrefix(Filter filter) {
-    return !filter.getKeyPrefix().isEmpty()
-        && filter.getKeyView() != View.VIEW_UNSPECIFIED
-        && filter.getKeyView() != View.VIEW_STORED;
+        || (hasKeyView && !filter.getKeyPrefix().isEmpty());
   }
 
   /** Whether a record lies in the filter's time range. Its timestamp is 0 if it has none. */

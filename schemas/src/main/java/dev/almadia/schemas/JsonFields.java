@@ -139,9 +139,11 @@ public final class JsonFields {
         return;
       }
       if (isArray) {
+        boolean isIndex = !name.isEmpty() && name.chars().allMatch(Character::isDigit);
         for (Node element : node.members) {
           // A second visit of the named element would double the work at each level.
-          if (!element.name.equals(name)) {
+          // An index counts in this array, and not in one inside it.
+          if (!element.name.equals(name) && !(isIndex && element.kind == JsonToken.START_ARRAY)) {
             collect(element, path, from, values);
           }
         }

@@ -2,6 +2,7 @@
 package dev.almadia.broker.schema;
 
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.read.SearchDecoders;
 import dev.almadia.broker.routing.BrokerContext;
 import dev.almadia.broker.schema.core.ParsedSchemas;
@@ -15,7 +16,6 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.Permission;
 import dev.almadia.v1.Record;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** Makes the decoders of searches. Any thread; nothing blocks. */
 record TopicDecoders(BrokerContext broker, SchemaLog log, ParsedSchemas cache)
@@ -24,8 +24,7 @@ record TopicDecoders(BrokerContext broker, SchemaLog log, ParsedSchemas cache)
   private static final String ORIGIN = "__dlq.errors.topic";
 
   @Override
-  public CompletableFuture<Function<Record, DecodedRecord>> open(
-      TopicImage topic, Filter filter, CallContext call) {
+  public CompletableFuture<Search.Decoder> open(TopicImage topic, Filter filter, CallContext call) {
     DecodeRequest request = RecordDecoder.requestOf(topic.name(), filter);
     CompletableFuture<Registry> registry =
         RecordDecoder.usesSchemas(request)
@@ -36,7 +35,7 @@ record TopicDecoders(BrokerContext broker, SchemaLog log, ParsedSchemas cache)
   }
 
   /** A dead letter of a plain topic names no schema, so it is decoded as one of that topic. */
-  private final class Decoder implements Function<Record, DecodedRecord> {
+  private final class Decoder implements Search.Decoder {
     private final Registry registry;
     private final DecodeRequest request;
     private final CallContext call;
@@ -53,7 +52,7 @@ record TopicDecoders(BrokerContext broker, SchemaLog log, ParsedSchemas cache)
     }
 
     @Override
-    public DecodedRecord apply(Record record) {
+    public DecodedRecord decode(Record record, boolean includesDefaults) {
       String origin = "";
       for (Header header : record.getHeadersList()) {
         origin = header.getKey().equals(ORIGIN) ? header.getValue().toStringUtf8() : origin;
@@ -62,7 +61,7 @@ record TopicDecoders(BrokerContext broker, SchemaLog log, ParsedSchemas cache)
         lastOrigin = origin;
         last = decoderOf(origin);
       }
-      return last.decode(record);
+      return last.decode(record, includesDefaults);
     }
 
     private RecordDecoder decoderOf(String origin) {

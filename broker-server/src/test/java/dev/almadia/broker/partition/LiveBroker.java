@@ -15,6 +15,7 @@ import dev.almadia.broker.metadata.core.topics.TopicConfigs;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.broker.metrics.Measurements;
 import dev.almadia.broker.partition.core.scrub.ScrubPace;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.core.transaction.TransactionErrors;
 import dev.almadia.broker.partition.log.LocalPartitions;
@@ -59,7 +60,6 @@ import dev.almadia.storage.RocksLogStore;
 import dev.almadia.storage.SegmentFiles;
 import dev.almadia.storage.StoreOptions;
 import dev.almadia.v1.ConsumeRequest;
-import dev.almadia.v1.DecodedRecord;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
@@ -197,8 +197,7 @@ final class LiveBroker implements BrokerContext {
             limits,
             SharedPolls.Limits.DEFAULT,
             refusing,
-            (_, _, _) ->
-                CompletableFuture.completedFuture(_ -> DecodedRecord.getDefaultInstance()));
+            (_, _, _) -> CompletableFuture.completedFuture(Search.Decoder.NONE));
     var work =
         new SegmentWork(
             reach,

@@ -26,7 +26,6 @@ import dev.almadia.storage.objects.ObjectStore;
 import dev.almadia.storage.objects.ObjectStoreException;
 import dev.almadia.storage.objects.StoreAddress;
 import dev.almadia.v1.DecodeRequest;
-import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.RestoreGap;
@@ -158,7 +157,7 @@ final class BucketReader {
           range.addTimes(filter),
           Searches.isSearch(filter)
               ? open(RecordDecoder.requestOf(name(), filter), sink::say)::decode
-              : _ -> DecodedRecord.getDefaultInstance());
+              : Search.Decoder.NONE);
     }
 
     List<Integer> numbersOf(List<Integer> named) {

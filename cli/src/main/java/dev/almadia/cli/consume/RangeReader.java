@@ -10,6 +10,7 @@ import dev.almadia.client.ReadRecord;
 import dev.almadia.client.Stretch;
 import dev.almadia.client.Subscription;
 import dev.almadia.codec.Searches;
+import dev.almadia.codec.text.SearchWarnings;
 import dev.almadia.v1.FetchRequest;
 import dev.almadia.v1.Filter;
 import java.time.Duration;
@@ -144,6 +145,9 @@ final class RangeReader {
     RangeResolver lookup = lookup(topic);
     List<Stretch> stretches = lookup.stretches(request.range(), skipsLost, request.latenessMax());
     checkFilter(topic, stretches);
+    if (lookup.isHeldBack()) {
+      sink.say("almadia: " + SearchWarnings.HELD_BACK + " of topic '" + topic + "'");
+    }
     waiting.add(topic, lookup);
     for (Stretch stretch : stretches) {
       if (stretch.endOffset() != Stretch.NO_END) {

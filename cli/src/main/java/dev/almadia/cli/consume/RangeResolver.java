@@ -28,6 +28,7 @@ public final class RangeResolver {
   private final Set<Integer> behind = new HashSet<>();
   private final Map<Integer, Long> awaitedOffsets = new HashMap<>();
   private boolean hasRecords;
+  private boolean isHeldBack;
 
   /**
    * A lookup in a topic.
@@ -54,6 +55,11 @@ public final class RangeResolver {
   /** Whether the topic has any records. */
   boolean hasRecords() {
     return hasRecords;
+  }
+
+  /** Whether the range ends early, because a Kafka transaction is open. */
+  boolean isHeldBack() {
+    return isHeldBack;
   }
 
   /** Ends the command if a partition could not be asked. */
@@ -99,6 +105,7 @@ public final class RangeResolver {
       boolean isOutside = !isReached || (first < one.getLogStartOffset() && !skipsLost);
       // Beyond the current end a stretch would wait for records.
       long end = Math.min(highWatermark, ends.getOrDefault(partition, highWatermark));
+      isHeldBack |= to != null && end == highWatermark && one.getLogEndOffset() > highWatermark;
       stretches.add(
           new Stretch(
               partition, first, isOutside || to == null ? Stretch.NO_END : Math.max(first, end)));

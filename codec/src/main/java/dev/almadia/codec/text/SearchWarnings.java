@@ -9,6 +9,9 @@ import java.util.TreeMap;
 
 /** Says what a search could not look into. */
 public final class SearchWarnings {
+  /** For a read that ends at a high watermark below the end of the log. */
+  public static final String HELD_BACK = "an open Kafka transaction held back the newest records";
+
   private SearchWarnings() {}
 
   /** Returns one sentence for each reason why the search may have missed a record. */

@@ -2,12 +2,10 @@
 package dev.almadia.broker.partition.read;
 
 import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.broker.partition.core.search.Search;
 import dev.almadia.broker.transport.grpc.CallContext;
-import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Filter;
-import dev.almadia.v1.Record;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** The schema registry, as searches use it. Any thread; nothing blocks. */
 public interface SearchDecoders {
@@ -16,6 +14,5 @@ public interface SearchDecoders {
    *
    * @return fails with a retryable error if the registry does not answer
    */
-  CompletableFuture<Function<Record, DecodedRecord>> open(
-      TopicImage topic, Filter filter, CallContext call);
+  CompletableFuture<Search.Decoder> open(TopicImage topic, Filter filter, CallContext call);
 }

@@ -44,6 +44,9 @@ public final class RecordDecoder {
   private final OfPart keys;
   private final OfPart values;
 
+  /** The choice for the record that is being decoded. */
+  private boolean includesDefaults;
+
   /** For a topic that is not plain. */
   public RecordDecoder(Registry registry, ParsedSchemas cache) {
     this(registry, cache, "", TopicConfig.getDefaultInstance());
@@ -70,7 +73,6 @@ public final class RecordDecoder {
   public static DecodeRequest requestOf(String topic, Filter filter) {
     return DecodeRequest.newBuilder()
         .setTopic(topic)
-        .setIncludeDefaults(true)
         .setMessageName(filter.getMessageName())
         .setKeyView(Search.readsKeys(filter) ? filter.getKeyView() : View.VIEW_STORED)
         .setValueView(Search.readsValues(filter) ? filter.getValueView() : View.VIEW_STORED)
@@ -88,6 +90,12 @@ public final class RecordDecoder {
 
   /** It never fails: a part that cannot be decoded gets an error. */
   public DecodedRecord decode(Record record) {
+    return decode(record, request.getIncludeDefaults());
+  }
+
+  /** The same with another choice than the request's. */
+  public DecodedRecord decode(Record record, boolean withDefaults) {
+    includesDefaults = withDefaults;
     DecodedData key = keys.decode(record);
     DecodedData value = values.decode(record);
     DecodedRecord.Builder decoded = DecodedRecord.newBuilder();
@@ -229,7 +237,7 @@ public final class RecordDecoder {
     return DecodedData.newBuilder()
         .setSchemaId(id)
         .setJson(
-            request.getIncludeDefaults()
+            includesDefaults
                 ? schema.decodeWithDefaults(reading.payload(), reading.message())
                 : schema.decode(reading.payload(), reading.message()))
         .setMessageName(schema.type() == SchemaType.SCHEMA_TYPE_PROTOBUF ? reading.name() : "")

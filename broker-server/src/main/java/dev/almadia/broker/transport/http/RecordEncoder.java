@@ -93,6 +93,7 @@ final class RecordEncoder implements ResponseStream.Encoder {
   @Override
   public JsonObject summary() {
     JsonObject summary = new JsonObject();
+    selection.rewind(cursor);
     summary.addProperty("offsets", cursor.toString());
     selection.summarize(summary);
     return summary;
@@ -170,7 +171,7 @@ final class RecordEncoder implements ResponseStream.Encoder {
 
     private @Nullable Read read() {
       Read read = readAny();
-      while (read != null && !selection.keeps(read.record(), read.source().appendTimeMs())) {
+      while (read != null && !selection.keeps(read.record(), read.source())) {
         read = readAny();
       }
       return read;

@@ -107,7 +107,7 @@ final class RecordRoutes {
                 new RecordEncoder.Output(
                     topic, stream.partitionCount(), StreamFormat.of(request), count),
                 cursor,
-                selection,
+                selection.heldBack(stream.isHeldBack()),
                 decoding));
   }
 

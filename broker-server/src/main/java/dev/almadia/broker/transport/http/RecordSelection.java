@@ -5,11 +5,14 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.codec.Searches;
+import dev.almadia.codec.text.RecordJson;
 import dev.almadia.codec.text.SearchWarnings;
 import dev.almadia.v1.Filter;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SearchReport;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -17,16 +20,28 @@ import java.util.stream.Stream;
  *
  * <p>A search leaves its times to the partitions' leaders. A plain time range is checked here,
  * because it must work during an upgrade, when a leader may be unable to search.
+ *
+ * <p>One offset for each partition cannot both page through late records and lead into the next
+ * range. So a plain read that pages goes by positions, unless it names a lateness. Any other ends
+ * with the offsets of the first records after its range.
  */
 final class RecordSelection {
   private final Filter filter;
   private final boolean isByTime;
+  private final boolean pages;
   private final Filter localTimes;
+
+  /** The offset of each partition's first record after the range. */
+  private final Map<Integer, Long> laterOffsets = new HashMap<>();
+
+  private boolean isHeldBack;
   private SearchReport totals = SearchReport.getDefaultInstance();
 
   RecordSelection(Request request, Position from, Position to) {
     boolean isSearch = isSearch(request);
-    isByTime = isSearch || (from.hasTimestampMs() && request.text("to").orElse("").startsWith("@"));
+    pages = request.text("count").isPresent() || request.text("offsets").isPresent();
+    boolean hasTimes = from.hasTimestampMs() && request.text("to").orElse("").startsWith("@");
+    isByTime = isSearch || (hasTimes && (!pages || request.text("max-lateness").isPresent()));
     Filter.Builder times = Filter.newBuilder();
     if (isByTime && from.hasTimestampMs()) {
       times.setFromTimeMs(from.getTimestampMs());
@@ -74,8 +89,23 @@ final class RecordSelection {
   }
 
   /** Whether a record that the subscription has sent belongs in the response. */
-  boolean keeps(Record record, long appendTimeMs) {
-    return Searches.isInRange(localTimes, record.getTimestampMs(), appendTimeMs);
+  boolean keeps(Record record, RecordJson.Source source) {
+    long timeMs = record.getTimestampMs() == 0 ? source.appendTimeMs() : record.getTimestampMs();
+    if (!pages && localTimes.hasToTimeMs() && timeMs >= localTimes.getToTimeMs()) {
+      laterOffsets.putIfAbsent(source.partition(), source.offset());
+    }
+    return Searches.isInRange(localTimes, timeMs, source.appendTimeMs());
+  }
+
+  /** Moves the cursor of a finished read back to where the next range begins. */
+  void rewind(Cursor cursor) {
+    laterOffsets.forEach(cursor::move);
+  }
+
+  /** Notes whether an open transaction has shortened the range, and returns this selection. */
+  RecordSelection heldBack(boolean is) {
+    isHeldBack = is;
+    return this;
   }
 
   void add(SearchReport report) {
@@ -89,6 +119,9 @@ final class RecordSelection {
       search.addProperty("records", totals.getRecords());
       JsonArray warnings = new JsonArray();
       SearchWarnings.of(totals).forEach(warnings::add);
+      if (isHeldBack) {
+        warnings.add(SearchWarnings.HELD_BACK);
+      }
       search.add("warnings", warnings);
       summary.add("search", search);
     }

@@ -39,6 +39,7 @@ final class ResumableSubscription {
   private final Set<Integer> added = new HashSet<>();
 
   private int partitionCount;
+  private boolean isHeldBack;
 
   ResumableSubscription(Exchange exchange, Rpcs rpcs, SubscribeRequest request) {
     this.exchange = exchange;
@@ -68,6 +69,11 @@ final class ResumableSubscription {
   /** The topic's number of partitions when the start was resolved; 0 before. */
   int partitionCount() {
     return partitionCount;
+  }
+
+  /** Whether the range ends early, because a Kafka transaction is open. */
+  boolean isHeldBack() {
+    return isHeldBack;
   }
 
   /**
@@ -182,6 +188,9 @@ final class ResumableSubscription {
             if (found.getAdded()) {
               added.add(found.getPartition());
             }
+            isHeldBack |=
+                found.getOffset() == found.getHighWatermark()
+                    && found.getLogEndOffset() > found.getHighWatermark();
             long start = starts.getOrDefault(found.getPartition(), 0L);
             if (position.hasLatest() && start > found.getOffset()) {
               // Subscribe would see an empty range, and a client with a wrong offset would never

@@ -494,11 +494,16 @@ class HttpApiTest {
     String hour = path + "?from=@2020-01-01T10:00&to=@2020-01-01T11:00";
 
     assertThat(read(hour)).containsExactly("a", "d");
-    assertThat(read(hour + "&decode&offsets=0:1")).containsExactly("d");
+    assertThat(read(hour + "&decode&offsets=0:1&max-lateness=1d")).containsExactly("d");
     assertThat(read(hour + "&search=d")).containsExactly("d");
     assertThat(read(hour + "&search=c")).isEmpty();
     assertThat(read(hour + "&time-zone=Europe/Madrid")).containsExactly("c");
     assertThat(read(hour + "&max-lateness=0s")).containsExactly("a");
+    for (String paging : List.of("", "&count=9", "&offsets=0:0")) {
+      assertThat(call("GET" + hour + paging, "").lines())
+          .as("the next range misses nothing after %s", paging)
+          .endsWith("{\"end\":{\"offsets\":\"0:1\"}}");
+    }
     assertThat(call("GET" + path + "?to=@2020-01-01T11:00", "").lines())
         .as("one time alone is a position, at which a program can continue")
         .hasSize(2)

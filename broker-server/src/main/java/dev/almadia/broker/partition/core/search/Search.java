@@ -17,7 +17,6 @@ import dev.almadia.v1.View;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -26,17 +25,37 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 public final class Search {
+  /** Turns a record's key and value into JSON, where it can. */
+  public interface Decoder {
+    /** Leaves every record as it is. */
+    Decoder NONE = (_, _) -> DecodedRecord.getDefaultInstance();
+
+    /** The flag says whether Protobuf's fields are written if they hold their default. */
+    DecodedRecord decode(Record record, boolean includesDefaults);
+  }
+
   /** Decoding takes many times a record's size in memory, so larger records stay as they are. */
   private static final int DECODED_BYTES_MAX = 1 << 20;
 
-  /** So many characters at the start tell text from binary data. */
+  /** Binary data that are valid UTF-8 have a control character among so many at their start. */
   private static final int SAMPLE_CHARS = 64;
+
+  /** A shorter text would be found by chance in the bytes of an encoded record. */
+  private static final int STORED_TEXT_CHARS_MIN = 4;
+
+  /** Of the headers that a broker adds to a dead letter, only the reason is searched. */
+  private static final String LETTER_HEADERS = "__dlq.errors.";
+
+  private static final String REASON_HEADER = LETTER_HEADERS + "message";
+
+  /** The header of a dead letter that lacks its record. */
+  private static final String OMITTED_HEADER = "almadia-record-omitted";
 
   private static final Pattern SPACE_OUTSIDE_STRINGS =
       Pattern.compile("(\"(?:[^\"\\\\]++|\\\\.)*+\")|\\s++");
 
   private final Filter filter;
-  private final Function<Record, DecodedRecord> decoder;
+  private final Decoder decoder;
   private final boolean decodes;
   private final String key;
   private final String compactKey;
@@ -46,7 +65,7 @@ public final class Search {
   private final SearchReport.Builder report = SearchReport.newBuilder();
 
   /** Throws a {@link BrokerException} unless the filter passes {@link #check}. */
-  public Search(Filter filter, Function<Record, DecodedRecord> decoder) {
+  public Search(Filter filter, Decoder decoder) {
     this.filter = filter;
     this.decoder = decoder;
     decodes = readsKeys(filter) || readsValues(filter);
@@ -60,7 +79,7 @@ public final class Search {
 
   /** Whether a condition looks at decoded keys. */
   public static boolean readsKeys(Filter filter) {
-    return filter.hasKey() || !filter.getText().isEmpty() || Searches.hasDecodedPrefix(filter);
+    return filter.hasKey() || !filter.getText().isEmpty() || !filter.getKeyPrefix().isEmpty();
   }
 
   /** Whether a condition looks at decoded values. */
@@ -124,7 +143,7 @@ public final class Search {
     }
     boolean isTooLarge = decodes && bytes > DECODED_BYTES_MAX;
     DecodedRecord decoded =
-        decodes && !isTooLarge ? decoder.apply(record) : DecodedRecord.getDefaultInstance();
+        decodes && !isTooLarge ? decoder.decode(record, true) : DecodedRecord.getDefaultInstance();
     Candidate candidate = new Candidate(record, decoded.getKey(), decoded.getValue());
     report.setBytes(
         report.getBytes()
@@ -133,7 +152,9 @@ public final class Search {
     if (candidate.hasKey() && candidate.hasText() && candidate.hasFields()) {
       return true;
     }
-    if (candidate.isUndecoded || (isTooLarge && candidate.isBinary)) {
+    if (candidate.isUndecoded
+        || (isTooLarge && candidate.isBinary)
+        || (decodes && isOmitted(record))) {
       report.setUndecodedRecords(report.getUndecodedRecords() + 1);
     } else if (candidate.isBinary) {
       report.setBinaryRecords(report.getBinaryRecords() + 1);
@@ -151,6 +172,12 @@ public final class Search {
       }
     }
     return true;
+  }
+
+  private static boolean isOmitted(Record record) {
+    return !record.hasValue()
+        && record.getHeadersList().stream()
+            .anyMatch(header -> header.getKey().equals(OMITTED_HEADER));
   }
 
   /**
@@ -173,18 +200,15 @@ public final class Search {
       if (!filter.hasKey() && keyPrefix.isEmpty()) {
         return true;
       }
-      String json = decodedKey.getJson();
-      String content =
-          json.startsWith("\"") ? Texts.unescape(json.substring(1, json.length() - 1)) : json;
-      boolean isEqual =
-          !filter.hasKey()
-              || record.getKey().equals(filter.getKey())
-              || (!json.isEmpty() && (content.equals(key) || json.equals(compactKey)));
-      boolean hasPrefix =
-          record.getKey().startsWith(filter.getKeyPrefix())
-              || (Searches.hasDecodedPrefix(filter)
-                  && (content.startsWith(keyPrefix) || json.startsWith(keyPrefix)));
-      if (record.hasKey() && isEqual && hasPrefix) {
+      // The console shows a Protobuf key with its defaults, and the CLI without them.
+      if (record.hasKey()
+          && (hasKey(decodedKey.getJson())
+              || (!decodedKey.getMessageName().isEmpty()
+                  && hasKey(
+                      decoder
+                          .decode(record.toBuilder().clearValue().build(), false)
+                          .getKey()
+                          .getJson())))) {
         return true;
       }
       if (!isBinary(key) && !isBinary(keyPrefix)) {
@@ -193,23 +217,47 @@ public final class Search {
       return false;
     }
 
+    private boolean hasKey(String json) {
+      String content =
+          json.startsWith("\"") ? Texts.unescape(json.substring(1, json.length() - 1)) : json;
+      boolean isEqual =
+          !filter.hasKey()
+              || record.getKey().equals(filter.getKey())
+              || (!json.isEmpty() && (content.equals(key) || json.equals(compactKey)));
+      return isEqual
+          && (record.getKey().startsWith(filter.getKeyPrefix())
+              || content.startsWith(keyPrefix)
+              || json.startsWith(keyPrefix));
+    }
+
     boolean hasText() {
       if (text == null) {
         return true;
       }
       String keyText = textOf(record.getKey(), decodedKey);
       String valueText = textOf(record.getValue(), decodedValue);
-      if (text.isIn(valueText) || text.isIn(keyText)) {
+      if (text.isIn(valueText) || text.isIn(keyText) || isInEncodedValue(text)) {
         return true;
       }
       for (Header header : record.getHeadersList()) {
-        if (text.isIn(header.getKey()) || text.isIn(header.getValue().toStringUtf8())) {
+        String name = header.getKey();
+        boolean isOwn = !name.startsWith(LETTER_HEADERS) && !name.equals(OMITTED_HEADER);
+        if ((isOwn && text.isIn(name))
+            || ((isOwn || name.equals(REASON_HEADER))
+                && text.isIn(header.getValue().toStringUtf8()))) {
           return true;
         }
       }
       doubt(keyText, decodedKey);
       doubt(valueText, decodedValue);
       return false;
+    }
+
+    /** JSON has a field of bytes as base64, which would hide a text in it. */
+    private boolean isInEncodedValue(TextSearch wanted) {
+      return !decodedValue.getJson().isEmpty()
+          && filter.getText().length() >= STORED_TEXT_CHARS_MIN
+          && wanted.isIn(record.getValue().toStringUtf8());
     }
 
     boolean hasFields() {
@@ -232,10 +280,10 @@ public final class Search {
 
   private static boolean isBinary(String text) {
     for (int at = Math.min(text.length(), SAMPLE_CHARS) - 1; at >= 0; at--) {
-      if (text.charAt(at) < '\t' || text.charAt(at) == '\uFFFD') {
+      if (text.charAt(at) < '\t') {
         return true;
       }
     }
-    return false;
+    return text.indexOf('\uFFFD') >= 0;
   }
 }

@@ -14,6 +14,7 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SearchReport;
 import dev.almadia.v1.View;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -26,7 +27,7 @@ class SearchTest {
               + """
               {"name": "M\\u00fcller", "log.level": "ERROR", "a": {"b.c": {"d": 1}}, "id": 9007199254740993,
               "total": 1.10, "zip": "007", "orderId": "12", "paid": false, "items": [{"sku": "a"}, {"sku": "b"}],
-              "twice": 1, "twice": 2, "none": [], "nothing": null, "token": "YQ==", "team": "R&D (EU)",
+              "grid": [["p", "q", "x"]], "twice": 1, "twice": 2, "none": [], "nothing": null, "token": "YQ==", "team": "R&D (EU)",
               "link": "app://a?b=c&d", "dir": "C:\\\\temp", "s": 1790000000, "us": 1790000000000000,
               "sql": "2026-01-31 12:30:00+00", "fine": "2026-01-31T12:30:00.0005Z", "digits": 20260131123000,
               "to": {"city": "Z\\u00fcrich"}, "deep": %s, "full name": "Tom and Ann", "road": "ΟΔΟΣ",
@@ -52,7 +53,7 @@ class SearchTest {
   }
 
   private static Search search(Filter.Builder filter) {
-    return new Search(filter.build(), _ -> DecodedRecord.getDefaultInstance());
+    return new Search(filter.build(), Search.Decoder.NONE);
   }
 
   private static boolean finds(Filter.Builder filter, Record record) {
@@ -103,6 +104,7 @@ class SearchTest {
                 "total < 1.1",
                 "zip = 7",
                 "items[0].sku = b",
+                "grid[2] = x",
                 "items.sku != b",
                 "nothing < 1",
                 "at = \"2026-01-31T10:30Z\"",
@@ -220,7 +222,7 @@ class SearchTest {
   private static boolean findsKey(Filter.Builder filter, String json) {
     DecodedRecord decoded =
         DecodedRecord.newBuilder().setKey(DecodedData.newBuilder().setJson(json)).build();
-    return new Search(filter.build(), _ -> decoded)
+    return new Search(filter.build(), (_, _) -> decoded)
         .matches(Record.newBuilder().setKey(bytes("\0")).build(), 0);
   }
 
@@ -233,11 +235,54 @@ class SearchTest {
   }
 
   @Test
-  void aPrefixLooksAtDecodedKeysOnlyIfAViewIsNamed() {
+  void aPrefixLooksAtDecodedKeysInASearch() {
     Filter.Builder prefix = Filter.newBuilder().setKeyPrefix(bytes("an"));
     assertThat(Searches.isSearch(prefix.build())).isFalse();
-    assertThat(findsKey(prefix.clone().setText("ann"), "\"ann\"")).isFalse();
-    assertThat(findsKey(prefix.setKeyView(View.VIEW_SCHEMA), "\"ann\"")).isTrue();
+    assertThat(findsKey(prefix.clone().setText("ann"), "\"ann\"")).isTrue();
+    assertThat(Searches.isSearch(prefix.setKeyView(View.VIEW_SCHEMA).build())).isTrue();
+  }
+
+  @Test
+  void aProtobufKeyMatchesWithAndWithoutItsDefaults() {
+    Search.Decoder decoder =
+        (_, includesDefaults) -> {
+          String json = includesDefaults ? "{\"id\":7,\"n\":0}" : "{\"id\":7}";
+          return DecodedRecord.newBuilder()
+              .setKey(DecodedData.newBuilder().setJson(json).setMessageName("Key"))
+              .build();
+        };
+    Record record = Record.newBuilder().setKey(bytes("\0")).build();
+    assertThat(List.of("{\"id\":7,\"n\":0}", "{\"id\":7}"))
+        .allMatch(key ->
+            new Search(Filter.newBuilder().setKey(bytes(key)).build(), decoder).matches(record, 0));
+  }
+
+  @Test
+  void textInAFieldOfBytesIsFoundUnlessItIsShort() {
+    DecodedRecord decoded =
+        DecodedRecord.newBuilder()
+            .setValue(DecodedData.newBuilder().setJson("\"cmVmdW5k\""))
+            .build();
+    assertThat(new Search(text("fund").build(), (_, _) -> decoded).matches(record("refund"), 0))
+        .isTrue();
+    assertThat(new Search(text("r").build(), (_, _) -> decoded).matches(record("refund"), 0))
+        .isFalse();
+  }
+
+  @Test
+  void ofADeadLettersOwnHeadersOnlyTheReasonIsSearched() {
+    Record letter =
+        Record.newBuilder()
+            .addHeaders(
+                Header.newBuilder().setKey("almadia-record-omitted").setValue(bytes("too large")))
+            .addHeaders(Header.newBuilder().setKey("__dlq.errors.group").setValue(bytes("mail")))
+            .addHeaders(
+                Header.newBuilder().setKey("__dlq.errors.message").setValue(bytes("timeout")))
+            .build();
+    assertThat(finds(text("timeout"), letter)).isTrue();
+    assertThat(List.of("error", "message", "mail", "large"))
+        .noneMatch(text -> finds(text(text), letter));
+    assertThat(reportOf(where("a = 1"), letter).getUndecodedRecords()).isOne();
   }
 
   @Test
@@ -260,6 +305,9 @@ class SearchTest {
     assertThat(fields.getNotJsonValues()).isEqualTo(4);
     assertThat(fields.getValuesWithFieldMap()).containsOnly(entry("totl", 0L), entry("total", 1L));
     assertThat(reportOf(text("x"), record("\u0008a"), record("a")).getBinaryRecords()).isOne();
+    ByteString latin1 = ByteString.copyFrom("a".repeat(99) + "ü", StandardCharsets.ISO_8859_1);
+    assertThat(reportOf(text("ü"), Record.newBuilder().setValue(latin1).build()).getBinaryRecords())
+        .isOne();
     Record longKey = Record.newBuilder().setKey(bytes("\0\0\0*")).build();
     assertThat(reportOf(Filter.newBuilder().setKey(bytes("42")), longKey).getBinaryRecords())
         .isOne();
@@ -269,7 +317,7 @@ class SearchTest {
   void aRecordThatIsNotDecodedIsCounted() {
     DecodedRecord failed =
         DecodedRecord.newBuilder().setValue(DecodedData.newBuilder().setError("no schema")).build();
-    Search search = new Search(text("x").build(), _ -> failed);
+    Search search = new Search(text("x").build(), (_, _) -> failed);
     assertThat(search.matches(record("\0a"), 0)).isFalse();
     assertThat(search.report().getUndecodedRecords()).isOne();
     assertThat(reportOf(text("x"), record("\0".repeat(2 << 20))).getUndecodedRecords()).isOne();
