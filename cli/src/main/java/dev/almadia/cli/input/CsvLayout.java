@@ -42,10 +42,19 @@ public record CsvLayout(
    * @param columns names that the header must have
    */
   public record Overrides(
-      @Nullable Character separator, long headerLineNumber, List<String> columns) {}
+      @Nullable Character separator, long headerLineNumber, List<String> columns) {
+    /** A user who names columns wants an export read as an ordinary table. */
+    boolean isExport(List<String> names) {
+      return columns.isEmpty() && ExportedRows.isHeader(names);
+    }
+  }
 
   /** A line that is not empty. */
   private record Row(long lineNumber, List<String> cells) {
+    List<String> names() {
+      return cells.stream().map(String::strip).toList();
+    }
+
     boolean isHeader(Overrides overrides) {
       if (overrides.headerLineNumber() > 0) {
         return lineNumber == overrides.headerLineNumber();
@@ -93,6 +102,10 @@ public record CsvLayout(
       List<Row> rows = rows(head, separator, isAll);
       rowsSeen = Math.max(rowsSeen, rows.size());
       Guess guess = guess(rows, separator, overrides);
+      if (guess != null && overrides.isExport(guess.header().names())) {
+        // Its names leave no doubt, and its first row may be too long to look at.
+        return checked(new Guess(separator, guess.header(), 0, null), overrides);
+      }
       if (guess != null && (guess.rows() > 0 || isAll)) {
         guesses.add(guess);
       }
@@ -151,7 +164,7 @@ public record CsvLayout(
 
   private static CsvLayout checked(Guess guess, Overrides overrides) throws BadInputException {
     Row header = guess.header();
-    List<String> names = header.cells().stream().map(String::strip).toList();
+    List<String> names = header.names();
     Row misfit = guess.misfit();
     if (misfit != null) {
       throw misfit(misfit.lineNumber(), misfit.cells(), header.lineNumber(), names);

@@ -15,6 +15,7 @@ import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.time.ZoneId;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -44,7 +45,8 @@ public final class CsvRecords implements RecordInput {
   private CsvCells types = CsvCells.TEXT;
   private @Nullable String timestampName;
   private int timestampColumn = -1;
-  private boolean isExport;
+  private @Nullable ZoneId timeZone;
+  private @Nullable ExportedRows export;
   private @Nullable Rows rows;
 
   /**
@@ -75,8 +77,9 @@ public final class CsvRecords implements RecordInput {
   }
 
   /** Takes the timestamps from this column, which also stays in the value or the headers. */
-  public CsvRecords withTimestamps(@Nullable String column) {
+  public CsvRecords withTimestamps(@Nullable String column, @Nullable ZoneId zone) {
     timestampName = column;
+    timeZone = zone;
     return this;
   }
 
@@ -126,13 +129,12 @@ public final class CsvRecords implements RecordInput {
         long _ = text.skip(Long.MAX_VALUE);
         return null;
       }
-      CsvLayout export = overrides.columns().isEmpty() ? ExportedRows.layoutOf(head) : null;
-      if (export != null) {
-        isExport = true;
-        notes.accept("the table is an export, so each row becomes the record that it was made of");
-        return new Rows(export, export.names(), export.open(text).iterator(), -1, -1);
-      }
       table = CsvLayout.find(head, isAll, overrides);
+    }
+    if (overrides.isExport(table.names())) {
+      export = new ExportedRows(table);
+      notes.accept(export.shown());
+      return new Rows(table, table.names(), table.open(text).iterator(), -1, -1);
     }
     timestampColumn = timestampName == null ? -1 : CsvLayout.indexOf(table.names(), timestampName);
     for (String name : overrides.columns()) {
@@ -174,13 +176,13 @@ public final class CsvRecords implements RecordInput {
     if (!CsvLayout.fits(cells, names.size())) {
       throw CsvLayout.misfit(lineNumber, cells, known.table().headerLineNumber(), names);
     }
-    if (isExport) {
-      return ExportedRows.itemOf(cells.subList(0, names.size()), lineNumber, text.isOpen());
+    if (export != null) {
+      return export.itemOf(cells, lineNumber, text.isOpen());
     }
     Record.Builder record = Record.newBuilder();
     if (timestampColumn >= 0) {
       try {
-        record.setTimestampMs(TimestampParser.ofRecord(cells.get(timestampColumn).strip()));
+        record.setTimestampMs(TimestampParser.ofField(cells.get(timestampColumn), timeZone));
       } catch (IllegalArgumentException e) {
         throw new BadInputException(lineNumber, "timestamp " + e.getMessage(), text.isOpen());
       }

@@ -2,9 +2,6 @@
 package dev.almadia.cli.input;
 
 import com.google.protobuf.ByteString;
-import de.siegmar.fastcsv.reader.CsvParseException;
-import de.siegmar.fastcsv.reader.CsvReader;
-import de.siegmar.fastcsv.reader.CsvRecord;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.JsonRecords;
@@ -15,78 +12,88 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the CSV that {@code consume} and the console export back into its records. */
+/**
+ * Turns the CSV that {@code consume} and the console export back into its records. It goes by the
+ * names of the columns, because a spreadsheet may have saved the file again.
+ */
 final class ExportedRows {
   private static final List<String> FIRST =
       List.of("topic", "partition", "partitions", "offset", "appended", "timestamp", "key");
 
-  /** The columns that the user chose stand before these. They only repeat parts of the value. */
+  /** The console puts chosen parts of the value before these. They may have any name. */
   private static final List<String> LAST = List.of("value", "headers");
 
   private static final String BASE64 = "base64:";
 
-  private final List<String> cells;
-  private final long lineNumber;
-  private final boolean isOpen;
+  private final List<String> names;
+  private final Map<String, Integer> columns = new LinkedHashMap<>();
 
-  private ExportedRows(List<String> cells, long lineNumber, boolean isOpen) {
-    this.cells = cells;
-    this.lineNumber = lineNumber;
-    this.isOpen = isOpen;
-  }
+  private record Row(List<String> cells, long lineNumber, boolean isOpen) {}
 
-  /** The layout of an export; null unless the text begins with the whole header of one. */
-  static @Nullable CsvLayout layoutOf(String head) throws IOException {
-    String line = head.substring(0, head.indexOf('\n') + 1);
-    List<String> names;
-    try (CsvReader<CsvRecord> reader =
-        new CsvLayout(1, ',', List.of(), false).open(new StringReader(line))) {
-      names = reader.stream().findFirst().map(CsvRecord::getFields).orElse(List.of());
-    } catch (CsvParseException notAnExport) {
-      return null;
+  /** Throws if two columns have one name, and their order does not tell which is the export's. */
+  ExportedRows(CsvLayout table) throws BadInputException {
+    names = table.names();
+    FIRST.forEach(name -> columns.put(name, names.indexOf(name)));
+    LAST.forEach(name -> columns.put(name, names.lastIndexOf(name)));
+    columns.values().removeIf(column -> column < 0);
+    List<Integer> order = List.copyOf(columns.values());
+    boolean isAsWritten = order.equals(order.stream().sorted().toList());
+    for (int i = 0; i < names.size(); i++) {
+      boolean isChosen = isAsWritten && i > names.indexOf("key") && i < names.lastIndexOf("value");
+      if (columns.getOrDefault(names.get(i), i) != i && !isChosen) {
+        throw new BadInputException(
+            table.headerLineNumber(),
+            "it has column '" + names.get(i) + "' twice; rename the one that is not the record's");
+      }
     }
-    int size = names.size();
-    boolean isExport =
-        size >= FIRST.size() + LAST.size()
-            && names.subList(0, FIRST.size()).equals(FIRST)
-            && names.subList(size - LAST.size(), size).equals(LAST);
-    return isExport ? new CsvLayout(1, ',', names, false) : null;
   }
 
-  /** The record of a row, which has as many cells as the header. */
-  static RecordInput.Item itemOf(List<String> cells, long lineNumber, boolean isOpen)
+  /** Other tools' exports have neither of the last two names, and write their cells otherwise. */
+  static boolean isHeader(List<String> names) {
+    return names.containsAll(List.of("key", "value", "partition"))
+        && (names.contains("partitions") || names.contains("appended"));
+  }
+
+  /** Tells the user how the table is read. */
+  String shown() {
+    List<String> others =
+        names.stream().filter(name -> !name.isEmpty() && !columns.containsKey(name)).toList();
+    return "the table is an export, so each row becomes the record that it was made of"
+        + (others.isEmpty() ? "" : "; these columns are not loaded: " + String.join(", ", others));
+  }
+
+  /** The record of a row, which has a cell for each column. */
+  RecordInput.Item itemOf(List<String> cells, long lineNumber, boolean isOpen)
       throws BadInputException {
-    return new ExportedRows(cells, lineNumber, isOpen).item();
-  }
-
-  private RecordInput.Item item() throws BadInputException {
+    Row row = new Row(cells, lineNumber, isOpen);
     Record.Builder record = Record.newBuilder();
-    ByteString key = read("key", ExportedRows::bytesOf);
+    ByteString key = read(row, "key", ExportedRows::bytesOf);
     if (key != null) {
       record.setKey(key);
     }
-    ByteString value = read("value", ExportedRows::bytesOf);
+    ByteString value = read(row, "value", ExportedRows::bytesOf);
     if (value != null) {
       record.setValue(value);
     }
-    List<Header> headers = read("headers", ExportedRows::headersOf);
+    List<Header> headers = read(row, "headers", ExportedRows::headersOf);
     if (headers != null) {
       record.addAllHeaders(headers);
     }
-    Long timeMs = read("timestamp", TimestampParser::ofRecord);
-    timeMs = timeMs == null ? read("appended", TimestampParser::ofRecord) : timeMs;
+    Long timeMs = read(row, "timestamp", TimestampParser::ofRecord);
+    timeMs = timeMs == null ? read(row, "appended", TimestampParser::ofRecord) : timeMs;
     if (timeMs != null) {
       record.setTimestampMs(timeMs);
     }
-    Integer partition = read("partition", Integer::valueOf);
-    Integer partitions = read("partitions", Integer::valueOf);
+    Integer partition = read(row, "partition", Integer::valueOf);
+    Integer partitions = read(row, "partitions", Integer::valueOf);
     RecordInput.Origin origin =
         partition == null
             ? null
@@ -94,18 +101,22 @@ final class ExportedRows {
     return new RecordInput.Item(record.build(), null, origin, lineNumber, isOpen);
   }
 
-  /** Null for an empty cell. A leading apostrophe only protects the text from spreadsheets. */
-  private <T> @Nullable T read(String column, Function<String, T> parse) throws BadInputException {
-    int first = FIRST.indexOf(column);
-    String cell = cells.get(first >= 0 ? first : cells.size() - LAST.size() + LAST.indexOf(column));
+  /**
+   * Null for an empty or missing cell. A leading apostrophe only protects the text from
+   * spreadsheets.
+   */
+  private <T> @Nullable T read(Row row, String column, Function<String, T> parse)
+      throws BadInputException {
+    Integer index = columns.get(column);
+    String cell = index == null ? "" : row.cells().get(index);
     try {
       return cell.isEmpty() ? null : parse.apply(cell.startsWith("'") ? cell.substring(1) : cell);
     } catch (IllegalArgumentException e) {
       throw new BadInputException(
-          lineNumber,
+          row.lineNumber(),
           ("column '" + column + "' is not as an export writes it: ")
               + Errors.oneLine(String.valueOf(e.getMessage())),
-          isOpen);
+          row.isOpen());
     }
   }
 

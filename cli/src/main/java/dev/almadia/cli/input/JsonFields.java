@@ -12,6 +12,7 @@ import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.StringReader;
+import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,11 +27,16 @@ public final class JsonFields implements RecordInput {
   /**
    * The fields to take. A dot leads into a nested object, or is part of a name.
    *
+   * @param zone of timestamps that name none; null if they are refused
    * @param isKeyOptional whether a record without the field gets its key elsewhere
    * @param isKeyJson whether the key is to be encoded, so that a string keeps its quotes
    */
   public record Wanted(
-      @Nullable String key, @Nullable String timestamp, boolean isKeyOptional, boolean isKeyJson) {}
+      @Nullable String key,
+      @Nullable String timestamp,
+      @Nullable ZoneId zone,
+      boolean isKeyOptional,
+      boolean isKeyJson) {}
 
   private record Field(JsonToken type, String text) {}
 
@@ -70,7 +76,8 @@ public final class JsonFields implements RecordInput {
     }
     String timestamp = wanted.timestamp();
     if (timestamp != null) {
-      completed.setTimestampMs(TimestampParser.ofRecord(required(fields, timestamp, "").text()));
+      completed.setTimestampMs(
+          TimestampParser.ofField(required(fields, timestamp, "").text(), wanted.zone()));
     }
     return completed.build();
   }

@@ -8,6 +8,7 @@ import dev.almadia.cli.input.CsvRecords;
 import dev.almadia.cli.input.InputSchema;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -65,6 +66,10 @@ final class CsvOptions {
     return fromCsv;
   }
 
+  boolean hasTimestamps() {
+    return timestampColumn != null;
+  }
+
   /**
    * Looks for options that do not fit together.
    *
@@ -95,7 +100,11 @@ final class CsvOptions {
     }
   }
 
-  RecordInput open(TextReader text, Map<String, InputSchema> schemas, Consumer<String> notes) {
+  RecordInput open(
+      TextReader text,
+      Map<String, InputSchema> schemas,
+      @Nullable ZoneId zone,
+      Consumer<String> notes) {
     Character separator =
         columnSeparator == null ? null : ProduceInput.unescaped(columnSeparator).charAt(0);
     List<String> columns =
@@ -106,7 +115,7 @@ final class CsvOptions {
             keyColumn,
             valueColumn,
             notes)
-        .withTimestamps(timestampColumn)
+        .withTimestamps(timestampColumn, zone)
         .withTypes(new CsvCells(schemas.get("key"), schemas.get("value"), hasDecimalComma));
   }
 }

@@ -11,7 +11,8 @@ import dev.almadia.v1.PartitionResult;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.WriteOutcome;
 import java.io.IOException;
-import java.io.Writer;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -28,11 +29,11 @@ final class DeliveryTally {
   private final AtomicReference<AlmadiaException> firstFailure = new AtomicReference<>();
   private final AtomicReference<IOException> writeFailure = new AtomicReference<>();
   private final SentLines lines = new SentLines();
-  private final @Nullable Writer acks;
+  private final @Nullable OutputStream acks;
   private volatile long firstFailedLine;
   private volatile boolean isStopped;
 
-  DeliveryTally(@Nullable Writer acks) {
+  DeliveryTally(@Nullable OutputStream acks) {
     this.acks = acks;
   }
 
@@ -44,9 +45,8 @@ final class DeliveryTally {
     return !isStopped;
   }
 
-  /** Tells the user at which line to go on. */
-  String whereToGoOn() {
-    return lines.advice();
+  SentLines.@Nullable Rest rest() {
+    return lines.rest();
   }
 
   /** Notes the end of one record; exactly one of ack and error is null. */
@@ -108,9 +108,11 @@ final class DeliveryTally {
     if (acks == null) {
       return;
     }
+    String line = ack.partition() + " " + ack.offset() + " " + lineNumber + "\n";
     try {
       synchronized (acks) {
-        acks.write(ack.partition() + " " + ack.offset() + " " + lineNumber + "\n");
+        // The buffer passes on only whole writes, so a later run can append after a kill.
+        acks.write(line.getBytes(StandardCharsets.UTF_8));
       }
     } catch (IOException e) {
       writeFailure.compareAndSet(null, e);

@@ -68,6 +68,10 @@ final class EncodeOptions {
     return encodesKeys || encodesValues;
   }
 
+  boolean encodesValues() {
+    return encodesValues;
+  }
+
   /** Whether a later run gives each key the same bytes, and so the same partition. */
   boolean hasStableKeys() {
     return !encodesKeys || keyVersion >= 1;

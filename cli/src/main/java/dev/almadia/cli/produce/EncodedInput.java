@@ -150,7 +150,7 @@ final class EncodedInput implements RecordInput, AutoCloseable {
           0,
           reads,
           part,
-          new EncodeException(
+          new RefusedLineException(
               line + " cannot be encoded: the schema has changed since the start",
               "",
               ExitCode.PRECONDITION,
@@ -172,10 +172,10 @@ final class EncodedInput implements RecordInput, AutoCloseable {
   private static IOException failureOf(Item item, Part part, AlmadiaException e) {
     String line = "line " + item.number();
     if (!e.reason().equals("SCHEMA_MISMATCH")) {
-      return new EncodeException(
+      return new RefusedLineException(
           line + " cannot be encoded: " + Errors.why(e), e.reason(), Errors.exitCode(e), 0);
     }
-    return new EncodeException(
+    return new RefusedLineException(
         "SCHEMA_MISMATCH: "
             + line
             + (part.request().getIsKey() ? ", key" : "")

@@ -10,25 +10,27 @@ import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.AlmadiaException;
 import dev.almadia.client.Producer;
 import dev.almadia.client.ProducerOptions;
-import dev.almadia.codec.text.ShellWords;
 import dev.almadia.v1.AccessRole;
 import dev.almadia.v1.ProducerToDelete;
 import dev.almadia.v1.SecurityMode;
 import dev.almadia.v1.WhoAmIResponse;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The producer names that imports of files get, so that {@code --resume} can finish them. Each
- * import has a new name, so a file can be loaded twice. The name has the file's checksum, because a
- * resume only counts records. Names never expire, so a finished import deletes its own.
+ * import has a new name, so a file can be loaded twice. A resume only counts records, so the name
+ * has the file's length and a checksum of its records. Names never expire, so a finished import
+ * deletes its own.
  */
 final class ImportNames {
   private static final String PREFIX = "almadia-import-";
+  private static final Pattern WITH_LENGTH =
+      Pattern.compile(PREFIX + "[0-9a-f]{8}-([0-9]{1,18})-.+");
 
   private ImportNames() {}
 
@@ -37,8 +39,9 @@ final class ImportNames {
   }
 
   /** A new name; null unless the caller can open and delete it on all partitions. */
-  static @Nullable String create(AlmadiaClient client, String topic, int checksum) {
-    String name = startOf(checksum) + HexFormat.of().toHexDigits(new SecureRandom().nextLong(), 12);
+  static @Nullable String create(AlmadiaClient client, String topic, int checksum, long bytes) {
+    String random = HexFormat.of().toHexDigits(new SecureRandom().nextLong(), 12);
+    String name = startOf(checksum) + bytes + "-" + random;
     try {
       if (!mayManage(client.access().whoAmI(), topic, name)) {
         return null;
@@ -81,14 +84,27 @@ final class ImportNames {
                 : name.equals(pattern));
   }
 
-  /** With any other input, a resume would skip records that were never stored. */
-  static void requireItsFile(String name, InputBytes input) {
-    if (!input.isFile() || !name.startsWith(startOf(input.checksum()))) {
-      throw new CliException(
-          ExitCode.PRECONDITION,
-          ("the input is not the file that import '" + name + "' began with; nothing was sent;")
-              + " give that file unchanged, with --file or <");
+  /** Ends the input where the file ended at the import's first run. */
+  static void limitToItsFile(String name, InputBytes input) {
+    Matcher parts = WITH_LENGTH.matcher(name);
+    if (!input.isFile() || !parts.matches()) {
+      throw otherInput(name);
     }
+    input.limitTo(Long.parseLong(parts.group(1)));
+  }
+
+  /** With any other records, a resume would skip some that were never stored. */
+  static void requireItsRecords(String name, int checksum) {
+    if (!name.startsWith(startOf(checksum))) {
+      throw otherInput(name);
+    }
+  }
+
+  private static CliException otherInput(String name) {
+    return new CliException(
+        ExitCode.PRECONDITION,
+        ("the input is not the file that import '" + name + "' began with, or other options make")
+            + " other records of it; nothing was sent; give that file with --file or <, and the options of the first run");
   }
 
   /** A deleted name is new, so to resume it would store the whole file again. */
@@ -115,12 +131,5 @@ final class ImportNames {
     var _ =
         admin.deleteProducers(
             topic, List.of(ProducerToDelete.newBuilder().setProducerId(name).build()));
-  }
-
-  /** The user's command line with more options, for a shell. */
-  static String command(List<String> typed, List<String> options) {
-    List<String> words = new ArrayList<>(typed);
-    words.addAll(words.contains("--") ? words.indexOf("--") : words.size(), options);
-    return words.stream().map(ShellWords::quote).collect(Collectors.joining(" ", "almadia ", ""));
   }
 }

@@ -18,14 +18,18 @@ final class InputBytes extends InputStream {
 
   private final InputStream in;
   private final @Nullable FileChannel regular;
+  private final @Nullable Path path;
   private final long start;
   private final CRC32C crc = new CRC32C();
+  private boolean isRewound;
   private int firstChecksum;
   private long count;
   private long limit = Long.MAX_VALUE;
 
-  private InputBytes(InputStream in, @Nullable FileChannel regular) throws IOException {
+  private InputBytes(InputStream in, @Nullable FileChannel regular, @Nullable Path path)
+      throws IOException {
     this.in = in;
+    this.path = path;
     this.regular = regular;
     this.start = regular == null ? 0 : regular.position();
   }
@@ -34,20 +38,35 @@ final class InputBytes extends InputStream {
   static InputBytes open(@Nullable Path file, Console console) throws IOException {
     if (file == null) {
       return console.in() instanceof FileInputStream in && Files.isRegularFile(STANDARD_INPUT)
-          ? new InputBytes(in, in.getChannel())
-          : new InputBytes(console.in(), null);
+          ? new InputBytes(in, in.getChannel(), STANDARD_INPUT)
+          : new InputBytes(console.in(), null, null);
     }
     // The files of /proc have no size, and change with each read.
     if (!Files.isRegularFile(file) || Files.size(file) == 0) {
-      return new InputBytes(Files.newInputStream(file), null);
+      return new InputBytes(Files.newInputStream(file), null, file);
     }
     FileChannel channel = FileChannel.open(file);
-    return new InputBytes(Channels.newInputStream(channel), channel);
+    return new InputBytes(Channels.newInputStream(channel), channel, file);
   }
 
   /** Whether it is a regular file, to which more may be written later; a pipe ends only once. */
   boolean isFile() {
     return regular != null;
+  }
+
+  /** Whether the input is this regular file, under any of its names. */
+  boolean isAt(Path other) throws IOException {
+    return path != null && Files.isRegularFile(other) && Files.isSameFile(path, other);
+  }
+
+  /** Whether the file has more than a pass reads. */
+  boolean hasGrown() throws IOException {
+    return regular != null && regular.size() - start > limit;
+  }
+
+  /** Ends the input after so many bytes. */
+  void limitTo(long bytes) {
+    limit = bytes;
   }
 
   long count() {
@@ -65,6 +84,7 @@ final class InputBytes extends InputStream {
       throw new IllegalStateException("a pipe is read only once");
     }
     regular.position(start);
+    isRewound = true;
     firstChecksum = checksum();
     crc.reset();
     limit = count;
@@ -86,12 +106,12 @@ final class InputBytes extends InputStream {
       return -1;
     }
     int read = in.read(to, offset, (int) Math.min(length, limit - count));
-    if (read < 0 && limit != Long.MAX_VALUE) {
+    if (read < 0 && isRewound) {
       throw new IOException("it has become shorter since it was checked");
     }
     count += Math.max(0, read);
     crc.update(to, offset, Math.max(0, read));
-    if (count == limit && checksum() != firstChecksum) {
+    if (isRewound && count == limit && checksum() != firstChecksum) {
       throw new IOException("it has changed since it was checked, and a part of it may be stored");
     }
     return read;

@@ -68,7 +68,8 @@ final class InputThread implements AutoCloseable {
   private Map<String, DocumentOrigin> documentsOf(Record record) {
     Map<String, DocumentOrigin> documents = new HashMap<>();
     fields.forEach(field -> documents.put(field, Documents.NEW));
-    if (source instanceof JsonRecords json) {
+    RecordInput parser = source instanceof LaterLines later ? later.source() : source;
+    if (parser instanceof JsonRecords json) {
       // A record without a key may still get that of the command line.
       documents.keySet().removeIf(field -> field.equals("value") || record.hasKey());
       documents.putAll(json.documentsRead());

@@ -7,6 +7,7 @@ import dev.almadia.cli.common.Console;
 import dev.almadia.cli.text.Units;
 import dev.almadia.cli.topics.DedupWindow;
 import dev.almadia.client.AlmadiaClient;
+import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
@@ -48,7 +49,7 @@ final class JobOptions {
   private String topic = "";
 
   /** Asked at the first id, and null afterwards. */
-  private @Nullable BooleanSupplier remembersIds;
+  private @Nullable BooleanSupplier ignoresIds;
 
   private boolean isToWarnOfTimes = true;
 
@@ -67,7 +68,8 @@ final class JobOptions {
   /** Throws unless a queue group of the topic would deliver at the wanted time. */
   void checkTopic(AlmadiaClient client, Topic found) {
     topic = found.getTopic();
-    remembersIds = () -> DedupWindow.isOn(client.admin(), found);
+    // That is so only until an upgrade to brokers with a default window is finished.
+    ignoresIds = () -> !TopicRules.refusesIds(found) && !DedupWindow.isOn(client.admin(), found);
     Instant due = due();
     try {
       if (due != null) {
@@ -85,14 +87,18 @@ final class JobOptions {
   }
 
   /** Returns the record with the delivery time, if there is one. */
-  Record complete(Record record, Console console) {
-    if (remembersIds != null && !record.getRecordId().isEmpty()) {
-      if (!remembersIds.getAsBoolean()) {
+  RecordInput.Item complete(RecordInput.Item item, Console console) {
+    return item.with(complete(item.record(), console), item.partition());
+  }
+
+  private Record complete(Record record, Console console) {
+    if (ignoresIds != null && !record.getRecordId().isEmpty()) {
+      if (ignoresIds.getAsBoolean()) {
         console.say(
             ("almadia: warning: record ids remove no duplicates in topic '" + topic)
                 + ("'; topics alter " + topic + " --config dedup.window=1h"));
       }
-      remembersIds = null;
+      ignoresIds = null;
     }
     Instant due = due();
     if (due != null) {

@@ -11,8 +11,6 @@ import dev.almadia.cli.input.JsonFields;
 import dev.almadia.cli.input.LineReader;
 import dev.almadia.cli.input.TextRecords;
 import dev.almadia.cli.input.WholeInput;
-import dev.almadia.cli.text.Units;
-import dev.almadia.client.KeyHash;
 import dev.almadia.client.SchemaClient;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.JsonRecords;
@@ -26,9 +24,10 @@ import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +44,13 @@ final class ProduceInput {
       description =
           "Read this file instead of standard input. All of it is checked before any is sent")
   private @Nullable Path file;
+
+  @Option(
+      names = "--from-line",
+      paramLabel = "N",
+      description =
+          "Skip the records that begin before this line of the input. A table's header still counts")
+  private @Nullable Long fromLine;
 
   @Option(
       names = "--encoding",
@@ -102,6 +108,13 @@ final class ProduceInput {
   private @Nullable String timestampField;
 
   @Option(
+      names = "--time-zone",
+      paramLabel = "ZONE",
+      description =
+          "With --timestamp-field or --timestamp-column: the zone of times that name none, such as UTC, +01:00 or Europe/Berlin")
+  private @Nullable String zoneName;
+
+  @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
       converter = HeaderConverter.class,
@@ -132,9 +145,7 @@ final class ProduceInput {
   /** How many records got the id of the command line. */
   private long givenIds;
 
-  /** How many records with a key are elsewhere than where they were copied from. */
-  private long moved;
-
+  private @Nullable ZoneId zone;
   private Charset encoding = StandardCharsets.UTF_8;
   private @Nullable InputBytes stream;
   private @Nullable EncodedInput encoded;
@@ -224,6 +235,31 @@ final class ProduceInput {
     if (recordId != null && recordId.isEmpty()) {
       throw CliException.usage("--record-id is empty");
     }
+    if (fromLine != null && fromLine < 1) {
+      throw CliException.usage("--from-line must be at least 1");
+    }
+    zone = zoneName == null ? null : zoneOf(zoneName);
+  }
+
+  private ZoneId zoneOf(String name) {
+    if (timestampField == null && !table.hasTimestamps()) {
+      throw CliException.usage("--time-zone needs --timestamp-field or --timestamp-column");
+    }
+    try {
+      return ZoneId.of(name);
+    } catch (DateTimeException e) {
+      throw CliException.usage(
+          "--time-zone: '" + name + "' is unknown; write it like UTC, +01:00 or Europe/Berlin");
+    }
+  }
+
+  boolean skipsLines() {
+    return fromLine != null;
+  }
+
+  /** Whether a file has gained bytes since its check. */
+  boolean hasGrown() throws IOException {
+    return stream != null && stream.hasGrown();
   }
 
   /** A tab cannot be typed in most shells. Other backslashes stay what they are. */
@@ -262,7 +298,6 @@ final class ProduceInput {
       SchemaClient schemas,
       List<EncodeRequest> requests) {
     givenIds = 0;
-    moved = 0;
     if (requests.isEmpty()) {
       return parse(bytes, Map.of(), notes);
     }
@@ -276,13 +311,15 @@ final class ProduceInput {
 
   private RecordInput parse(
       InputStream bytes, Map<String, InputSchema> schemas, Consumer<String> notes) {
-    RecordInput records = split(bytes, schemas, notes);
+    RecordInput all = split(bytes, schemas, notes);
+    RecordInput records = fromLine == null ? all : new LaterLines(all, fromLine);
     if (!usesFields()) {
       return records;
     }
     return new JsonFields(
         records,
-        new JsonFields.Wanted(keyField, timestampField, key != null, schemas.containsKey("key")));
+        new JsonFields.Wanted(
+            keyField, timestampField, zone, key != null, schemas.containsKey("key")));
   }
 
   private RecordInput split(
@@ -296,7 +333,7 @@ final class ProduceInput {
       return new JsonRecords(text).withDocuments(schemas.keySet());
     }
     if (table.isUsed()) {
-      return table.open(text, schemas, notes);
+      return table.open(text, schemas, zone, notes);
     }
     if (values != null && keySeparator == null) {
       return new JsonDocuments(text.asUtf8(), values, notes);
@@ -327,13 +364,11 @@ final class ProduceInput {
   }
 
   /**
-   * A record with what the command line says of all records.
+   * A record with what the command line says of all records. It does not depend on the topic.
    *
-   * @param partitions number of them in the topic
    * @throws BadInputException if it cannot have that
    */
-  RecordInput.Item complete(RecordInput.Item item, int partitions, Consumer<String> notes)
-      throws BadInputException {
+  RecordInput.Item complete(RecordInput.Item item) throws BadInputException {
     Record record = withKey(item).record();
     String id = record.getRecordId().isEmpty() ? recordId : null;
     if (!headers.isEmpty() || id != null) {
@@ -345,30 +380,10 @@ final class ProduceInput {
     }
     Integer named = item.partition() == null ? partition : item.partition();
     RecordInput.Origin before = item.copiedFrom();
-    if (named == null && before != null) {
-      named = copied(record, before, partitions, notes);
+    if (named == null && before != null && keepPartitions) {
+      named = before.partition();
     }
     return item.with(record, named);
-  }
-
-  /**
-   * Keys belong to other partitions where there are more or fewer of them: with the old numbers new
-   * records of a key would be elsewhere than its copied ones. Records without a key stay in order.
-   */
-  private @Nullable Integer copied(
-      Record record, RecordInput.Origin origin, int partitions, Consumer<String> notes) {
-    int before = origin.partition();
-    if (keepPartitions || origin.partitions() == partitions) {
-      return before;
-    }
-    if (!record.hasKey()) {
-      return Math.floorMod(before, partitions);
-    }
-    if (KeyHash.partition(record.getKey(), partitions) != before && moved++ == 0) {
-      notes.accept(
-          "warning: keys are about to go to other partitions than they had, where updates and tombstones of their old producers may miss them; to restore a backup, load it into an empty topic with as many partitions, or add --keep-partitions");
-    }
-    return null;
   }
 
   /** Two records with one id would be one: whoever means that must say so in JSON. */
@@ -383,17 +398,5 @@ final class ProduceInput {
               + " in it makes ids unique");
     }
     return ByteString.copyFromUtf8(text.replace(LINE, String.valueOf(lineNumber)));
-  }
-
-  /** Returns remarks for the user, one sentence each. */
-  List<String> remarks() {
-    return moved == 0
-        ? List.of()
-        : List.of(
-            String.format(
-                Locale.ROOT,
-                "%s went to the partition of their key, not to the one that they had;"
-                    + " --keep-partitions keeps those",
-                Units.records(moved)));
   }
 }

@@ -3,9 +3,13 @@ package dev.almadia.cli.produce;
 
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
 
 /** Knows up to which line all records are stored. The producer's buffer bounds it. Any thread. */
 final class SentLines {
+  /** The first line that may be missing, and the last that may be stored. */
+  record Rest(long firstLine, long lastPerhapsStored) {}
+
   private final SequencedSet<Long> unanswered = new LinkedHashSet<>();
   private long firstFailed = Long.MAX_VALUE;
   private long lastPerhapsStored;
@@ -25,18 +29,10 @@ final class SentLines {
     }
   }
 
-  /** Tells the user where to go on. */
-  synchronized String advice() {
+  /** Null if no record can be stored, so that all of the input is left. */
+  synchronized @Nullable Rest rest() {
     long first = Math.min(firstFailed, unanswered.isEmpty() ? firstFailed : unanswered.getFirst());
     long last = Math.max(lastPerhapsStored, unanswered.isEmpty() ? 0 : unanswered.getLast());
-    if (first == Long.MAX_VALUE) {
-      return last == 0 ? "go on at line 1" : "go on after the record of line " + last;
-    }
-    return ("go on at line " + first)
-        + (last < first
-            ? ""
-            : "; records up to line "
-                + last
-                + " may then be stored twice, which --idempotent NAME --resume avoids if you use it from the first run on");
+    return last == 0 ? null : new Rest(Math.min(first, last + 1), last);
   }
 }

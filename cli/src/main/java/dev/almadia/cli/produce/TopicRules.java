@@ -49,7 +49,7 @@ final class TopicRules {
       return ("its record id has " + idBytes + " bytes, and the limit is " + RECORD_ID_BYTES_MAX)
           + "; use a hash of it (RECORD_ID_TOO_LONG)";
     }
-    if (idBytes > 0 && refusesIds()) {
+    if (idBytes > 0 && refusesIds(topic)) {
       return "it has a record id, and the topic's dedup.window is off (RECORD_IDS_OFF)";
     }
     batchBytes =
@@ -64,7 +64,7 @@ final class TopicRules {
     return null;
   }
 
-  private boolean refusesIds() {
+  static boolean refusesIds(Topic topic) {
     return topic.hasSources()
         && topic.getConfig().getDedupWindowMs() == 0
         && !DedupWindow.isUnset(topic);

@@ -2,6 +2,7 @@
 package dev.almadia.cli.input;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -20,6 +21,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The exports of the console and of {@code consume} become their records again. */
 class ExportedRowsTest {
@@ -69,10 +72,48 @@ class ExportedRowsTest {
     assertThat(Objects.requireNonNull(lines.next()).record().getTimestampMs()).isEqualTo(7);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "topic;partition;partitions;offset;appended;timestamp;key;value;headers\nt;2;3;7;5;5;k;a,b;",
+        "partition\tpartitions\ttimestamp\tkey\tvalue\n2\t3\t5\tk\ta,b",
+        "sep=;\npartition;partitions;appended;key;value\n2;3;5;k;a,b",
+        ",value,key,note,timestamp,partitions,partition\n0,\"a,b\",k,seen,5,3,2"
+      })
+  void anExportThatWasSavedAgainIsStillOne(String table) throws IOException {
+    RecordInput.Item item = first(table);
+
+    assertThat(item.copiedFrom()).isEqualTo(new RecordInput.Origin(2, 3));
+    assertThat(item.record())
+        .isEqualTo(
+            Record.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setValue(ByteString.copyFromUtf8("a,b"))
+                .setTimestampMs(5)
+                .build());
+  }
+
+  @Test
+  void aColumnThatIsThereTwiceIsNotGuessed() {
+    assertThatThrownBy(() -> first("partition,partitions,key,value,headers,value\n0,1,k,a,,b"))
+        .hasMessageContaining("column 'value' twice");
+  }
+
+  @Test
+  void theFirstRowMayBeLongerThanWhatIsLookedAt() throws IOException {
+    String value = "a\tb\n".repeat(100_000);
+    assertThat(row(START + "k,,\"" + value + "\",").record().getValue().toStringUtf8())
+        .isEqualTo(value);
+  }
+
   private static RecordInput.Item row(String row) throws IOException {
+    return first(HEADER + row);
+  }
+
+  private static RecordInput.Item first(String table) throws IOException {
     CsvLayout.Overrides none = new CsvLayout.Overrides(null, 0, List.of());
     return Objects.requireNonNull(
-        new CsvRecords(text(HEADER + row + "\r\n"), none, null, null, _ -> {}).next());
+        new CsvRecords(text(table + "\r\n"), none, null, null, _ -> {}).next());
   }
 
   private static TextReader text(String text) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.almadia.codec.text.TimestampParser;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,38 @@ class TimestampParserTest {
   @CsvSource({"2026-12-23,2026-12-23T00:00:00Z", "2026-12-23 10:00,2026-12-23T10:00:00Z"})
   void aZoneMayBeAgreed(String text, String moment) {
     assertThat(TimestampParser.parse(text, ZoneOffset.UTC)).isEqualTo(Instant.parse(moment));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "1798016400",
+        "1798016400.0001",
+        "1798016400000",
+        "1798016400000000",
+        "1798016400000000000",
+        "2026-12-23 10:00:00",
+        "2026-12-23T09:00Z"
+      })
+  void aFieldMayCountAnyUnitOrUseTheGivenZone(String text) {
+    assertThat(TimestampParser.ofField(text, ZoneId.of("Europe/Berlin")))
+        .isEqualTo(1_798_016_400_000L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "20261223,unit is unclear",
+    "45678,unit is unclear",
+    "45678.5,unit is unclear",
+    "202612231000,unit is unclear",
+    "20261223100000,unit is unclear",
+    "0000000005,unit is unclear",
+    "2026-03-29 02:30,does not exist in Europe/Berlin",
+    "2026-10-25 02:30,add +02:00 or +01:00"
+  })
+  void aFieldThatIsNotOneMomentIsRefused(String text, String why) {
+    assertThatThrownBy(() -> TimestampParser.ofField(text, ZoneId.of("Europe/Berlin")))
+        .hasMessageContaining(why);
   }
 
   @ParameterizedTest

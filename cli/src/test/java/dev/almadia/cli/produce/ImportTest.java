@@ -127,19 +127,8 @@ class ImportTest {
   void theCommandOfTheMessageFinishesAnImportOnce() throws Exception {
     run("topics create broken --partitions 3").succeeds();
     Path file = write(numbers(1_000));
-    Cli.Run[] first = new Cli.Run[1];
-    Thread loading =
-        Thread.ofPlatform().start(() -> first[0] = run("produce broken --rate 300 --file " + file));
-    await().atMost(HANG).until(() -> !read("broken", "%v").isEmpty());
-    String name = run("producers list broken").out().lines().toList().getLast().split(" ")[0];
-    run("producers fence broken " + name + " --yes").succeeds();
-    loading.join();
-    String options = " --idempotent " + name + " --resume";
+    String options = interrupt("broken", "--file " + file);
 
-    assertThat(first[0].exitCode()).isNotZero();
-    assertThat(first[0].err().lines().toList().getLast())
-        .startsWith("  almadia produce broken --rate 300 --file '" + file + "'")
-        .endsWith(options);
     run("produce broken" + options).refuses(ExitCode.PRECONDITION, "is not the file");
     write("new first line\n" + numbers(1_000));
     run("produce broken --file " + file + options)
@@ -148,6 +137,94 @@ class ImportTest {
     assertThat(run("produce broken --file " + file + options).succeeds().err()).contains("skipped");
     run("produce broken --file " + file + options).refuses(ExitCode.PRECONDITION, "has finished");
     assertThat(read("broken", "%v")).hasSize(1_000).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aResumeRefusesOptionsThatMakeOtherRecords() throws Exception {
+    run("topics create options --partitions 3").succeeds();
+    String file = "--file " + write(numbers(1_000).replace("\n", ":v\n") + ":v");
+    String resume =
+        interrupt("options", file + " --key-separator : --acks " + folder.resolve("acks"));
+
+    for (String other :
+        List.of("", " --key-separator : -p 1", " --key-separator : --from-line 9")) {
+      run("produce options " + file + other + resume)
+          .refuses(ExitCode.PRECONDITION, "other options");
+    }
+    run("produce options " + file + " --key-separator : --acks " + folder.resolve("acks") + resume)
+        .succeeds();
+    assertThat(read("options", "%k")).hasSize(1_000).doesNotHaveDuplicates();
+    assertThat(Files.readAllLines(folder.resolve("acks"))).hasSize(1_000);
+  }
+
+  @Test
+  void anExportResumesAfterPartitionsWereAdded() throws Exception {
+    run("topics create widened --partitions 3").succeeds();
+    String line = "{\"offset\":0,\"partitions\":3,\"partition\":%d,\"key\":%s,\"value\":\"%d\"}\n";
+    String export =
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> line.formatted(i % 3, i % 5 == 0 ? "null" : i, i))
+            .collect(Collectors.joining());
+    String options = "--from-json --file " + write(export);
+    String resume = interrupt("widened", options);
+    run("topics alter widened --partitions 5 --yes").succeeds();
+
+    assertThat(run("produce widened " + options + resume).succeeds().err())
+        .doesNotContain("--keep-partitions");
+    assertThat(read("widened", "%p:%v"))
+        .containsExactlyInAnyOrderElementsOf(
+            IntStream.range(0, 1_000).mapToObj(i -> i % 3 + ":" + i).toList());
+  }
+
+  @Test
+  void aFileThatHasGrownResumesAndItsNewLinesAreOffered() throws Exception {
+    run("topics create longer --partitions 3").succeeds();
+    String file = "--file " + write(numbers(1_000) + "\n");
+    String resume = interrupt("longer", file);
+    write(numbers(1_200));
+
+    assertThat(run("produce longer " + file + resume).succeeds().err())
+        .contains("has grown")
+        .endsWith(" --from-line 1001\n")
+        .doesNotContain("--resume");
+    run("produce longer " + file + " --from-line 1001").succeeds();
+    assertThat(read("longer", "%v")).hasSize(1_200).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aPipeWithANameIsToldToGiveTheWholeInputAgain() {
+    run("topics create piped").succeeds();
+    for (String options : List.of("--idempotent a --resume", "--idempotent b")) {
+      assertThat(CLUSTER.run("produce piped --from-json " + options, "{}\nbad\n").err())
+          .contains("the whole input again", " --resume\n")
+          .doesNotContain("go on at", "--from-line");
+    }
+  }
+
+  @Test
+  void aTopicThatRefusesIdsGivesNoWarningOfThem() {
+    run("topics create no-ids --config dedup.window=off").succeeds();
+    assertThat(CLUSTER.run("produce no-ids --from-json", "{\"recordId\":\"a\"}").err())
+        .contains("RECORD_IDS_OFF")
+        .doesNotContain("almadia: warning");
+  }
+
+  /** Starts a slow import and fences it. Returns the options that its last message adds. */
+  private static String interrupt(String topic, String options) throws InterruptedException {
+    Cli.Run[] first = new Cli.Run[1];
+    String produce = "produce " + topic + " --rate 200 ";
+    Thread loading = Thread.ofPlatform().start(() -> first[0] = run(produce + options));
+    await().atMost(HANG).until(() -> !read(topic, "%o").isEmpty());
+    String name = run("producers list " + topic).out().lines().toList().getLast().split(" ")[0];
+    run("producers fence " + topic + " " + name + " --yes").succeeds();
+    loading.join();
+    String resume = " --idempotent " + name + " --resume";
+
+    assertThat(first[0].exitCode()).isNotZero();
+    assertThat(first[0].err().lines().toList().getLast().replace("'", ""))
+        .startsWith("  almadia " + produce + options)
+        .endsWith(resume);
+    return resume;
   }
 
   @Test

@@ -75,8 +75,8 @@ class ProduceFilesTest {
     Cli.Run byKey = run(copy, "produce", "large", "--from-json");
     Cli.Run kept = run(copy, "produce", "kept", "--from-json", "--keep-partitions");
 
-    assertThat(byKey.succeeds().err()).contains("partition of their key", "--keep-partitions");
-    assertThat(kept.succeeds().err()).doesNotContain("partition of their key");
+    assertThat(byKey.succeeds().err()).contains("changed partition", "--keep-partitions");
+    assertThat(kept.succeeds().err()).doesNotContain("changed partition");
     assertThat(consumed("large", "%p %k\\n").lines())
         .hasSize(6)
         .contains("1 ")
@@ -128,6 +128,53 @@ class ProduceFilesTest {
     assertThat(Files.readAllLines(acks)).containsExactly("0 0 2", "0 1 4");
     assertThat(failed.exitCode()).isEqualTo(ExitCode.PARTLY_DONE);
     assertThat(failed.err()).contains("produce t (line 3) failed", "1 not applied");
+  }
+
+  @Test
+  void acknowledgementsNeverReplaceTheInput() throws Exception {
+    Path file = Files.writeString(folder.resolve("h"), "a\n");
+    run("", "produce", "t", "--file", file.toString(), "--acks", folder + "/./h")
+        .refuses(ExitCode.USAGE, "--acks names the input");
+    assertThat(file).hasContent("a");
+  }
+
+  @Test
+  void aLaterLineKeepsTheHeaderAndTheEarlierAcknowledgements() throws Exception {
+    Path acks = Files.writeString(folder.resolve("acks"), "earlier\n");
+    String table = "id,note\n1,\"two\nlines\"\n2,b\n";
+    run(table, "produce", "t", "--from-csv", "--from-line", "3", "--acks", acks.toString())
+        .succeeds();
+
+    assertThat(consumed("t", "%v")).isEqualTo("{\"id\":\"2\",\"note\":\"b\"}");
+    assertThat(Files.readAllLines(acks)).containsExactly("earlier", "0 0 4");
+    run("", "produce", "t", "--from-line", "0").refuses(ExitCode.USAGE, "at least 1");
+  }
+
+  @Test
+  void theAdviceReplacesTheLineOfAnEarlierOne() {
+    for (String option : List.of("--from-line=2", "--from-line 2")) {
+      Cli.Run failed = run("{}\n{}\nbad\n", ("produce t --from-json " + option).split(" "));
+      assertThat(failed.err())
+          .contains("go on at line 3", "almadia produce t --from-json --", "--from-line 3\n")
+          .containsOnlyOnce("--from-line");
+    }
+  }
+
+  @Test
+  void aTimeWithoutAZoneNeedsTheOption() {
+    String line = "{\"at\":\"2026-12-23 10:00:00\"}\n";
+    run(line, "produce", "t", "--timestamp-field=at").refuses(ExitCode.FAILED, "--time-zone");
+    run(line, "produce", "t", "--timestamp-field=at", "--time-zone=Berlin")
+        .refuses(ExitCode.USAGE, "is unknown");
+    run(line, "produce", "t", "--time-zone=UTC").refuses(ExitCode.USAGE, "needs --timestamp-field");
+    run(line, "produce", "t", "--timestamp-field=at", "--time-zone=Europe/Berlin").succeeds();
+    String table = "id,at\n1,2026-12-23 10:00:00\n2,1798016400\n";
+    run(table, "produce", "t", "--from-csv", "--timestamp-column=at", "--time-zone=+01:00")
+        .succeeds();
+
+    assertThat(run("", "consume", "t", "-O", "start", "--until-end").out().lines())
+        .hasSize(3)
+        .allMatch(record -> record.contains("\"timestamp\":\"2026-12-23T09:00:00Z\""));
   }
 
   /** PowerShell redirects output as UTF-16. */

@@ -10,16 +10,16 @@ class SentLinesTest {
   @Test
   void theAdviceNamesTheFirstLineThatMayBeMissing() {
     SentLines lines = new SentLines();
-    assertThat(lines.advice()).isEqualTo("go on at line 1");
+    assertThat(lines.rest()).isNull();
     lines.sent(1);
     lines.answered(1, true, true);
-    assertThat(lines.advice()).isEqualTo("go on after the record of line 1");
+    assertThat(lines.rest()).isEqualTo(new SentLines.Rest(2, 1));
     lines.sent(3);
-    assertThat(lines.advice()).startsWith("go on at line 3; records up to line 3 may");
+    assertThat(lines.rest()).isEqualTo(new SentLines.Rest(3, 3));
     lines.answered(3, false, false);
-    assertThat(lines.advice()).isEqualTo("go on at line 3");
+    assertThat(lines.rest()).isEqualTo(new SentLines.Rest(2, 1));
     lines.sent(4);
     lines.answered(4, true, true);
-    assertThat(lines.advice()).startsWith("go on at line 3; records up to line 4 may");
+    assertThat(lines.rest()).isEqualTo(new SentLines.Rest(3, 4));
   }
 }

@@ -7,6 +7,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Locale;
@@ -37,6 +38,12 @@ public final class TimestampParser {
       Pattern.compile("(\\d{1,2})[- ]([a-z]+)\\.?[- ](\\d+)");
   private static final Pattern NAME_AND_DAY = Pattern.compile("([a-z]+)\\.? (\\d{1,2}),? (\\d+)");
 
+  /** Seconds, milliseconds, microseconds or nanoseconds of a moment from 2001 to 2286. */
+  private static final Pattern COUNT = Pattern.compile("[1-9]\\d{9}(?:\\.\\d+|(?:\\d{3}){0,3})");
+
+  private static final Pattern NUMBER = Pattern.compile("[-+]?\\d+(?:[.,]\\d+)?(?:[eE][-+]?\\d+)?");
+  private static final int MILLIS_DIGITS = 13;
+
   /** This is 9999-12-31T23:59:59.999Z. */
   private static final long MILLIS_MAX = 253_402_300_799_999L;
 
@@ -51,19 +58,27 @@ public final class TimestampParser {
    * @param zone of times that name none; null if they are to be refused
    * @throws IllegalArgumentException with one line that says what is wrong and what to write
    */
-  public static Instant parse(String text, @Nullable ZoneOffset zone) {
-    // Spaces that do not break, as in times that were copied from a page or a spreadsheet.
-    String plain = text.replaceAll("[\\p{Z}\\t]+", " ").strip();
+  public static Instant parse(String text, @Nullable ZoneId zone) {
+    String plain = plain(text);
     if (plain.matches("\\d{10}|\\d{13}")) {
       // Until 2286 seconds have ten digits, and milliseconds thirteen.
       long number = Long.parseLong(plain);
       return plain.length() == 10 ? Instant.ofEpochSecond(number) : Instant.ofEpochMilli(number);
     }
+    return parseTime(plain, zone, "");
+  }
+
+  /** Times that were copied from a page or a spreadsheet have spaces that do not break. */
+  private static String plain(String text) {
+    return text.replaceAll("[\\p{Z}\\t]+", " ").strip();
+  }
+
+  private static Instant parseTime(String plain, @Nullable ZoneId zone, String zoneAdvice) {
     try {
       // Also years of more than four digits, which this command may have written itself.
       return OffsetDateTime.parse(plain.toUpperCase(Locale.ROOT)).toInstant();
     } catch (DateTimeException e) {
-      return parseLoosely(plain, zone);
+      return parseLoosely(plain, zone, zoneAdvice);
     }
   }
 
@@ -80,7 +95,32 @@ public final class TimestampParser {
     }
   }
 
-  private static Instant parseLoosely(String text, @Nullable ZoneOffset zone) {
+  /**
+   * Reads a field or column of the user's own data, in milliseconds since 1970. Nothing says what a
+   * number there counts, so its length must.
+   *
+   * @param zone of times that name none; null if they are to be refused
+   * @throws IllegalArgumentException with one line that says what is wrong and what to write
+   */
+  public static long ofField(String text, @Nullable ZoneId zone) {
+    String plain = plain(text);
+    if (COUNT.matcher(plain).matches()) {
+      return Long.parseLong((plain.replace(".", "") + "000").substring(0, MILLIS_DIGITS));
+    }
+    if (NUMBER.matcher(plain).matches()) {
+      throw wrong(
+          plain,
+          ("is a number whose unit is unclear; write a time like " + RIGHT_FORM)
+              + ", or seconds (10 digits) or milliseconds (13 digits) since 1970");
+    }
+    try {
+      return parseTime(plain, zone, "name it with --time-zone, or ").toEpochMilli();
+    } catch (ArithmeticException e) {
+      throw wrong(text, "is too far from today; write it like " + RIGHT_FORM);
+    }
+  }
+
+  private static Instant parseLoosely(String text, @Nullable ZoneId zone, String zoneAdvice) {
     Matcher whole = WHOLE.matcher(text.toLowerCase(Locale.ROOT));
     if (!whole.matches()) {
       throw wrong(text, "is not a time; write it like " + RIGHT_FORM);
@@ -88,15 +128,31 @@ public final class TimestampParser {
     try {
       LocalDate date = date(text, whole.group("date"));
       LocalDateTime moment = date.atTime(time(whole));
-      ZoneOffset offset = whole.group("zone") == null ? zone : zone(whole.group("zone"));
-      if (offset == null) {
+      ZoneId known = whole.group("zone") == null ? zone : zone(whole.group("zone"));
+      if (known == null) {
         String utc = moment + "Z";
-        throw wrong(text, "names no time zone; write " + utc + ", or +01:00 for Z");
+        throw wrong(
+            text, "names no time zone; " + zoneAdvice + "write " + utc + ", or +01:00 for Z");
       }
-      return moment.toInstant(offset);
+      return whole.group("hour") == null
+          ? date.atStartOfDay(known).toInstant()
+          : moment.toInstant(offset(text, moment, known));
     } catch (DateTimeException e) {
       throw wrong(text, "is a time that does not exist; write it like " + RIGHT_FORM);
     }
+  }
+
+  /** When the clocks change, a zone skips an hour or has it twice. */
+  private static ZoneOffset offset(String text, LocalDateTime moment, ZoneId zone) {
+    List<ZoneOffset> offsets = zone.getRules().getValidOffsets(moment);
+    if (offsets.isEmpty()) {
+      throw wrong(text, "does not exist in " + zone + ", whose clocks skip it");
+    }
+    if (offsets.size() > 1) {
+      throw wrong(
+          text, "occurs twice in " + zone + "; add " + offsets.get(0) + " or " + offsets.get(1));
+    }
+    return offsets.get(0);
   }
 
   private static LocalDate date(String text, String date) {

@@ -3,14 +3,14 @@ package dev.almadia.cli.produce;
 
 import java.io.IOException;
 
-/** A line could not be encoded. The message is the start of the line for the user. */
-final class EncodeException extends IOException {
+/** A line of the input cannot become a record. The message is the start of the user's error. */
+final class RefusedLineException extends IOException {
   private final int exitCode;
   private final String reason;
   private final long openLine;
 
   /** The exit code is for a run that has stored nothing. The reason may be empty. */
-  EncodeException(String message, String reason, int exitCode, long openLine) {
+  RefusedLineException(String message, String reason, int exitCode, long openLine) {
     super(message);
     this.openLine = openLine;
     this.reason = reason;
