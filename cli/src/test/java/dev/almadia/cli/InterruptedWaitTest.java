@@ -77,7 +77,7 @@ class InterruptedWaitTest {
         await().until(() -> cluster.log.records("orders", 0).size() == 3);
         CommandProcess.interrupt(process);
         assertThat(new String(err.readAllBytes(), StandardCharsets.UTF_8))
-            .startsWith("almadia: interrupted; 3 records acknowledged\ngo on at line 4, ")
+            .startsWith("almadia: interrupted; 3 records acknowledged\ngo on at line 4; ")
             .endsWith(" --from-line 4\n");
         assertThat(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).as("as shells tell a signal").isEqualTo(143);

@@ -187,7 +187,7 @@ public final class ProduceCommand extends ClientCommand {
           Progress progress = progress(tally);
           ProduceInterrupt interrupt =
               new ProduceInterrupt(
-                  console, producer, tally, () -> advice.sayHowToGoOn("", tally.rest()))) {
+                  console, producer, tally, () -> advice.sayHowToGoOn(tally.rest()))) {
         ResumeState before = name == null ? null : sentBefore(producer, name, found, advice);
         if (announces) {
           advice.announce();
@@ -210,7 +210,7 @@ public final class ProduceCommand extends ClientCommand {
         report().unfinished(pass.unfinishedLine(), sending.isOneBatch());
       }
       if (tally.exitCode() != ExitCode.OK) {
-        advice.sayHowToGoOn("", tally.rest());
+        advice.sayHowToGoOn(tally.rest());
         return tally.exitCode();
       }
       if (name != null && ImportNames.isOne(name)) {
@@ -233,12 +233,12 @@ public final class ProduceCommand extends ClientCommand {
     if (tally.all() == 0) {
       return new CliException(line.exitCode(), line.line(ProduceReport.NOTHING_SENT));
     }
-    advice.sayHowToGoOn("correct the error below, then ", tally.rest());
     return new CliException(
         tally.acknowledged() > 0 ? ExitCode.PARTLY_DONE : line.exitCode(),
         line.line(
             Units.records(tally.acknowledged())
-                + " before it acknowledged; it and what follows were not sent"));
+                + " before it acknowledged; it and what follows were not sent"
+                + advice.afterBadLine(tally.rest())));
   }
 
   /** A run that goes on with an earlier one adds to its file. */

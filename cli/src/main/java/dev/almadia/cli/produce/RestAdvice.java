@@ -44,22 +44,36 @@ final class RestAdvice {
     }
   }
 
-  /** Says how to go on after Ctrl-C or a failure. The text may say when, and begins the message. */
-  void sayHowToGoOn(String when, SentLines.@Nullable Rest rest) {
+  /** Says how to go on after Ctrl-C or a failure. */
+  void sayHowToGoOn(SentLines.@Nullable Rest rest) {
     String name = resumableName;
     if (input.isTyped(console)) {
       return;
     }
     if (name != null) {
-      sayResume(when + "finish the import", name);
+      sayResume("finish the import", name);
     } else if (rest != null && !options.isOneBatch()) {
-      if (rest.lastPerhapsStored() >= rest.firstLine()) {
-        console.say(
-            ("records of lines " + rest.firstLine() + " to " + rest.lastPerhapsStored())
-                + " may be stored already, and are then stored twice if you go on; --idempotent NAME --resume avoids that if you use it from the first run on");
-      }
-      sayFromLine(when + "go on at line " + rest.firstLine(), rest.firstLine(), typed);
+      sayFromLine("go on at line " + rest.firstLine() + duplicates(rest), rest.firstLine(), typed);
     }
+  }
+
+  /** Returns the end of the error for a bad line. The command that resumes is printed before it. */
+  String afterBadLine(SentLines.@Nullable Rest rest) {
+    String name = resumableName;
+    if (name != null && !input.isTyped(console)) {
+      sayResume("after the error below, finish the import", name);
+    }
+    return name != null || rest == null || input.isTyped(console)
+        ? ""
+        : ("; correct it, and give the whole input again with --from-line " + rest.firstLine())
+            + duplicates(rest);
+  }
+
+  private static String duplicates(SentLines.Rest rest) {
+    return rest.lastPerhapsStored() < rest.firstLine()
+        ? ""
+        : (" (records up to line " + rest.lastPerhapsStored() + " may then be stored twice,")
+            + " which --idempotent NAME --resume avoids if you use it from the first run on)";
   }
 
   /** Says how to send what a file has gained since its check. */
@@ -89,7 +103,7 @@ final class RestAdvice {
 
   private void say(String what, List<String> words, List<String> more) {
     boolean namesItsFile = input.isFile() && !input.isStandardInput();
-    console.say(what + (namesItsFile ? ":" : ", by giving the whole input again to:"));
+    console.say(what + (namesItsFile ? ":" : "; give this command the whole input again:"));
     List<String> all = new ArrayList<>(words);
     all.addAll(endOfOptions(all), more);
     // A wrapped line could not be pasted.

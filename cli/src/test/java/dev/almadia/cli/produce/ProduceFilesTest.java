@@ -153,10 +153,12 @@ class ProduceFilesTest {
   @Test
   void theAdviceReplacesTheLineOfAnEarlierOne() {
     for (String option : List.of("--from-line=2", "--from-line 2")) {
-      Cli.Run failed = run("{}\n{}\nbad\n", ("produce t --from-json " + option).split(" "));
-      assertThat(failed.err())
-          .contains("go on at line 3", "almadia produce t --from-json --", "--from-line 3\n")
+      String[] produce = ("produce t --from-json " + option).split(" ");
+      assertThat(run("{}\n{}\n{\"partition\":9}\n", produce).err())
+          .contains("go on at line 3", "almadia produce t --from-json --")
+          .endsWith(" --from-line 3\n")
           .containsOnlyOnce("--from-line");
+      run("{}\n{}\nbad\n", produce).refuses(ExitCode.PARTLY_DONE, "again with --from-line 3");
     }
   }
 
