@@ -87,7 +87,7 @@ final class RestAdvice {
     sayFromLine(
         "the file has grown since its check"
             + (wasOpen ? ", at which line " + lastLine + " had no end and was taken as it was" : "")
-            + "; send its new lines",
+            + ", so send its new lines separately",
         lastLine + 1,
         words);
   }
