@@ -349,6 +349,23 @@ class MirrorsCommandTest {
    * The topic gets gaps inside a batch, an aborted transaction and a huge gap, and is then adopted.
    */
   @Test
+  void aReadToTheEndSaysThatAnOpenTransactionHoldsRecordsBack() {
+    source.out("topics create held --partitions 1");
+    try (var producer =
+        new KafkaProducer<>(
+            Map.<String, Object>of("bootstrap.servers", source.kafka, "transactional.id", "held"),
+            new StringSerializer(),
+            new StringSerializer())) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("held", "open"));
+      producer.flush();
+      assertThat(source.run("consume held --search open").succeeds().err()).contains("held back");
+      producer.abortTransaction();
+    }
+  }
+
+  @Test
   void everyReaderPassesGapsInTheLogInSegmentsAndAfterARestore() {
     source.out(
         "topics create gaps --partitions 1 --config compaction=on --config compaction.min.age=0s");

@@ -10,8 +10,9 @@ import java.util.function.Function;
  *
  * @param field its place among the fields of all conditions
  * @param test is applied to each value of the field; for != it tests equality
+ * @param needs a value that passes has one of these texts; empty if it need not
  */
-record Condition(int field, Function<Operand, Truth> test, boolean isNegated) {
+record Condition(int field, Function<Operand, Truth> test, boolean isNegated, List<String> needs) {
   /** In ascending order, so "and" takes the lower of two and "or" the higher. */
   enum Truth {
     FALSE,
@@ -41,6 +42,11 @@ record Condition(int field, Function<Operand, Truth> test, boolean isNegated) {
     return isNegated ? Truth.of(any != Truth.TRUE) : any;
   }
 
+  /** False if the condition cannot hold for a document that has no escapes. */
+  boolean mayHold(String json) {
+    return needs.isEmpty() || Texts.containsAny(json, needs);
+  }
+
   static Function<Operand, Truth> contains(List<String> spellings) {
     List<String> folded = spellings.stream().map(Texts::fold).toList();
     return value -> Truth.of(Texts.containsAny(value.folded(), folded));
@@ -51,22 +57,12 @@ record Condition(int field, Function<Operand, Truth> test, boolean isNegated) {
   }
 
   /** A number or a time is equal in any notation. */
-  static Function<Operand, Truth> isEqual(Operand wanted, List<String> spellings) {
-    BigDecimal number = wanted.hasLeadingZero() ? null : wanted.number();
-    BigDecimal seconds = wanted.number() == null ? wanted.seconds() : null;
-    if (number != null) {
-      return value -> {
-        BigDecimal other = value.hasLeadingZero() ? null : value.number();
-        return Truth.of(other != null && other.compareTo(number) == 0);
-      };
-    }
-    if (seconds != null) {
-      return value -> {
-        BigDecimal other = value.seconds();
-        return Truth.of(other != null && other.compareTo(seconds) == 0);
-      };
-    }
-    return hasText(spellings);
+  static Function<Operand, Truth> isEqual(BigDecimal number, boolean isTime) {
+    return value -> {
+      BigDecimal other = isTime ? value.seconds() : value.number();
+      return Truth.of(
+          other != null && (isTime || !value.hasLeadingZero()) && other.compareTo(number) == 0);
+    };
   }
 
   /** The operator is one of the four that order. JSON's null is neither above nor below. */

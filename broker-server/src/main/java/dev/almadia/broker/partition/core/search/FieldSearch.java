@@ -20,6 +20,10 @@ final class FieldSearch {
   private final ZoneId zone;
   private final JsonFields fields;
   private final long[] valuesWithField;
+
+  /** Every value is parsed until each field was seen, so that the report can name a wrong one. */
+  private int absentFields;
+
   private long jsonValues;
   private long notJsonValues;
   private long uncomparedValues;
@@ -29,11 +33,12 @@ final class FieldSearch {
     this.zone = zone;
     this.fields = new JsonFields(where.fields());
     this.valuesWithField = new long[where.fields().size()];
+    this.absentFields = valuesWithField.length;
   }
 
   /** An empty value matches nothing, and is not counted. */
   boolean matches(String value) {
-    if (value.isEmpty()) {
+    if (value.isEmpty() || (absentFields == 0 && value.startsWith("{") && !where.mayHold(value))) {
       return false;
     }
     List<List<JsonFields.Value>> found = fields.find(jsonIn(value));
@@ -44,7 +49,9 @@ final class FieldSearch {
     jsonValues++;
     List<List<Operand>> operands = new ArrayList<>(found.size());
     for (List<JsonFields.Value> values : found) {
-      valuesWithField[operands.size()] += values.isEmpty() ? 0 : 1;
+      if (!values.isEmpty() && valuesWithField[operands.size()]++ == 0) {
+        absentFields--;
+      }
       operands.add(operandsOf(values));
     }
     Truth truth = where.holds(operands);

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -65,11 +64,7 @@ final class Where {
       if (++count > CONDITIONS_MAX) {
         throw refusal("It has more than " + CONDITIONS_MAX + " conditions.");
       }
-      String operator = next.group(2);
-      Function<Operand, Truth> test = testOf(operator, next.group(3));
-      alternatives
-          .getLast()
-          .add(new Condition(fieldOf(next.group(1)), test, operator.equals("!=")));
+      alternatives.getLast().add(conditionOf(fieldOf(next.group(1)), next.group(2), next.group(3)));
       if ("or".equalsIgnoreCase(next.group(4))) {
         alternatives.add(new ArrayList<>());
       }
@@ -95,6 +90,16 @@ final class Where {
     return any;
   }
 
+  /** False if a document lacks a text that each alternative needs. That spares parsing it. */
+  boolean mayHold(String json) {
+    for (List<Condition> conditions : alternatives) {
+      if (conditions.stream().allMatch(condition -> condition.mayHold(json))) {
+        return true;
+      }
+    }
+    return json.indexOf('\\') >= 0;
+  }
+
   private int fieldOf(String path) {
     List<String> names =
         NAMES
@@ -108,7 +113,7 @@ final class Where {
     return fields.indexOf(names);
   }
 
-  private Function<Operand, Truth> testOf(String operator, String written) {
+  private Condition conditionOf(int field, String operator, String written) {
     boolean isQuoted = QUOTES.matcher(written).matches();
     if (!isQuoted
         && !URL_OR_BASE64.matcher(written).matches()
@@ -128,22 +133,25 @@ final class Where {
             .flatMap(each -> Texts.spellings(each).stream())
             .distinct()
             .toList();
+    boolean isTime = wanted.number() == null;
+    BigDecimal amount = isTime ? wanted.seconds() : wanted.number();
+    boolean isText = isQuoted || (!isTime && wanted.hasLeadingZero());
+    boolean isNegated = operator.equals("!=");
     return switch (operator) {
-      case "~" -> Condition.contains(spellings);
+      case "~" -> new Condition(field, Condition.contains(spellings), false, List.of());
       case "=", "==", "!=" ->
-          isQuoted ? Condition.hasText(spellings) : Condition.isEqual(wanted, spellings);
-      case "<", "<=", ">", ">=" -> orderOf(operator, wanted);
+          isText || amount == null
+              ? new Condition(
+                  field, Condition.hasText(spellings), isNegated, isNegated ? List.of() : spellings)
+              : new Condition(field, Condition.isEqual(amount, isTime), isNegated, List.of());
+      case "<", "<=", ">", ">=" -> {
+        if (amount == null) {
+          throw refusal(operator + " needs a number, or a time such as 2026-01-31T12:30:00Z.");
+        }
+        yield new Condition(field, Condition.isOrdered(operator, amount, isTime), false, List.of());
+      }
       default -> throw refusal("There is no operator " + shown(operator) + ".");
     };
-  }
-
-  private Function<Operand, Truth> orderOf(String operator, Operand wanted) {
-    boolean isTime = wanted.number() == null;
-    BigDecimal bound = isTime ? wanted.seconds() : wanted.number();
-    if (bound == null) {
-      throw refusal(operator + " needs a number, or a time such as 2026-01-31T12:30:00Z.");
-    }
-    return Condition.isOrdered(operator, bound, isTime);
   }
 
   private static String unquote(String written) {

@@ -114,6 +114,24 @@ class SearchTest {
   }
 
   @Test
+  void aSearchFindsTheSameWhenItHasSeenItsFields() {
+    Random random = new Random(2);
+    List<String> values =
+        List.of("\"ann\"", "\"\\u0061nn\"", "\"bob\"", "1", "1.0", "true", "[\"ann\"]");
+    for (String conditions :
+        List.of("a = ann", "a != ann", "a = 1 or b = bob", "a = ann and b = True")) {
+      Search search = search(where(conditions));
+      for (int round = 0; round < 200; round++) {
+        Record record =
+            record(
+                "{\"a\":%s,\"b\":%s}"
+                    .formatted(values.get(random.nextInt(7)), values.get(random.nextInt(7))));
+        assertThat(search.matches(record, 0)).isEqualTo(finds(where(conditions), record));
+      }
+    }
+  }
+
+  @Test
   void aTimeWithoutAZoneIsInTheFiltersZone() {
     assertThat(finds(where("at = 2026-01-31 10:30"), ORDER)).isTrue();
     assertThat(finds(where("at = 2026-01-31 10:30").setTimeZone("Europe/Madrid"), ORDER)).isFalse();
