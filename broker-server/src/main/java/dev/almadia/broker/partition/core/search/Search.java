@@ -37,8 +37,10 @@ public final class Search {
   /** Decoding takes many times a record's size in memory, so larger records stay as they are. */
   private static final int DECODED_BYTES_MAX = 1 << 20;
 
-  /** Binary data that are valid UTF-8 have a control character among so many at their start. */
-  private static final int SAMPLE_CHARS = 64;
+  /**
+   * Binary data that are valid UTF-8 have a control character among so many bytes at their start.
+   */
+  private static final int SAMPLE_BYTES = 16;
 
   /** A shorter text would be found by chance in the bytes of an encoded record. */
   private static final int STORED_TEXT_CHARS_MIN = 4;
@@ -60,6 +62,7 @@ public final class Search {
   private final String key;
   private final String compactKey;
   private final String keyPrefix;
+  private final boolean isKeyBinary;
   private final @Nullable TextSearch text;
   private final @Nullable FieldSearch fields;
   private final SearchReport.Builder report = SearchReport.newBuilder();
@@ -72,6 +75,7 @@ public final class Search {
     key = filter.getKey().toStringUtf8();
     compactKey = SPACE_OUTSIDE_STRINGS.matcher(key).replaceAll("$1");
     keyPrefix = filter.getKeyPrefix().toStringUtf8();
+    isKeyBinary = isBinary(filter.getKey()) || isBinary(filter.getKeyPrefix());
     text = filter.getText().isEmpty() ? null : new TextSearch(filter.getText());
     ZoneId zone = zoneOf(filter.getTimeZone());
     fields = filter.getWhere().isEmpty() ? null : new FieldSearch(filter.getWhere(), zone);
@@ -211,8 +215,8 @@ public final class Search {
                           .getJson())))) {
         return true;
       }
-      if (!isBinary(key) && !isBinary(keyPrefix)) {
-        doubt(textOf(record.getKey(), decodedKey), decodedKey);
+      if (!isKeyBinary) {
+        doubt(record.getKey(), decodedKey);
       }
       return false;
     }
@@ -234,30 +238,29 @@ public final class Search {
       if (text == null) {
         return true;
       }
-      String keyText = textOf(record.getKey(), decodedKey);
-      String valueText = textOf(record.getValue(), decodedValue);
-      if (text.isIn(valueText) || text.isIn(keyText) || isInEncodedValue(text)) {
+      if (isIn(text, record.getValue(), decodedValue) || isIn(text, record.getKey(), decodedKey)) {
         return true;
       }
       for (Header header : record.getHeadersList()) {
         String name = header.getKey();
         boolean isOwn = !name.startsWith(LETTER_HEADERS) && !name.equals(OMITTED_HEADER);
         if ((isOwn && text.isIn(name))
-            || ((isOwn || name.equals(REASON_HEADER))
-                && text.isIn(header.getValue().toStringUtf8()))) {
+            || ((isOwn || name.equals(REASON_HEADER)) && text.isIn(header.getValue()))) {
           return true;
         }
       }
-      doubt(keyText, decodedKey);
-      doubt(valueText, decodedValue);
+      doubt(record.getKey(), decodedKey);
+      doubt(record.getValue(), decodedValue);
       return false;
     }
 
     /** JSON has a field of bytes as base64, which would hide a text in it. */
-    private boolean isInEncodedValue(TextSearch wanted) {
-      return !decodedValue.getJson().isEmpty()
-          && filter.getText().length() >= STORED_TEXT_CHARS_MIN
-          && wanted.isIn(record.getValue().toStringUtf8());
+    private boolean isIn(TextSearch wanted, ByteString stored, DecodedData decoded) {
+      String json = decoded.getJson();
+      return json.isEmpty()
+          ? wanted.isIn(stored)
+          : wanted.isIn(json)
+              || (filter.getText().length() >= STORED_TEXT_CHARS_MIN && wanted.isIn(stored));
     }
 
     boolean hasFields() {
@@ -268,9 +271,9 @@ public final class Search {
       return false;
     }
 
-    private void doubt(String seen, DecodedData decoded) {
+    private void doubt(ByteString stored, DecodedData decoded) {
       isUndecoded |= !decoded.getError().isEmpty();
-      isBinary |= isBinary(seen);
+      isBinary |= decoded.getJson().isEmpty() && isBinary(stored);
     }
   }
 
@@ -278,12 +281,12 @@ public final class Search {
     return decoded.getJson().isEmpty() ? stored.toStringUtf8() : decoded.getJson();
   }
 
-  private static boolean isBinary(String text) {
-    for (int at = Math.min(text.length(), SAMPLE_CHARS) - 1; at >= 0; at--) {
-      if (text.charAt(at) < '\t') {
+  private static boolean isBinary(ByteString data) {
+    for (int at = Math.min(data.size(), SAMPLE_BYTES) - 1; at >= 0; at--) {
+      if (Byte.toUnsignedInt(data.byteAt(at)) < '\t') {
         return true;
       }
     }
-    return text.indexOf('\uFFFD') >= 0;
+    return !data.isValidUtf8();
   }
 }

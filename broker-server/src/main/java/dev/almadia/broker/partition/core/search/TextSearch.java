@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.search;
 
+import com.google.common.base.CharMatcher;
+import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -17,9 +19,23 @@ public final class TextSearch {
   /** People copy a name and its value from JSON that was printed with other spaces. */
   private final boolean ignoresSpaces;
 
+  private final boolean isAscii;
+
   public TextSearch(String text) {
+    isAscii = CharMatcher.ascii().matchesAllOf(text);
     ignoresSpaces = text.contains(NAME_END);
     wanted = Texts.spellings(text).stream().map(this::prepare).toList();
+  }
+
+  /** ASCII can be found in UTF-8 without decoding it, which would take half of the time. */
+  boolean isIn(ByteString utf8) {
+    if (!isAscii) {
+      return isIn(utf8.toStringUtf8());
+    }
+    String folded = Texts.foldAscii(utf8);
+    return (ignoresSpaces || folded.indexOf('\\') >= 0)
+        ? isIn(utf8.toStringUtf8())
+        : Texts.containsAny(folded, wanted);
   }
 
   public boolean isIn(String content) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.search;
 
+import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.text.Normalizer.Form;
 import java.util.HexFormat;
@@ -12,6 +14,7 @@ final class Texts {
   private static final String ESCAPES = "\"\\/bfnrt";
   private static final String ESCAPED = "\"\\/\b\f\n\r\t";
   private static final int HEX_DIGITS = 4;
+  private static final byte[] ASCII_FOLDS = asciiFolds();
 
   private Texts() {}
 
@@ -35,6 +38,23 @@ final class Texts {
       }
     }
     return new String(chars);
+  }
+
+  /** As {@link #fold} for ASCII. Every other byte becomes a character outside ASCII. */
+  static String foldAscii(ByteString utf8) {
+    byte[] bytes = utf8.toByteArray();
+    for (int i = 0; i < bytes.length; i++) {
+      bytes[i] = ASCII_FOLDS[Byte.toUnsignedInt(bytes[i])];
+    }
+    return new String(bytes, StandardCharsets.ISO_8859_1);
+  }
+
+  private static byte[] asciiFolds() {
+    byte[] folds = new byte[1 << Byte.SIZE];
+    for (int c = 0; c < folds.length; c++) {
+      folds[c] = (byte) (c < 0x80 ? Character.toLowerCase(c) : c);
+    }
+    return folds;
   }
 
   static boolean containsAny(String text, List<String> parts) {
