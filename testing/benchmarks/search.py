@@ -33,8 +33,8 @@ def write_orders(path: pathlib.Path, count: int) -> int:
             customer = WANTED if number == count // 2 else f"customer-{chance.randrange(CUSTOMERS):05}"
             wanted += customer == WANTED
             items = [{"sku": f"SKU-{chance.randrange(9999)}", "quantity": chance.randrange(1, 9)} for _ in range(2)]
-            order = {"id": number, "customer": customer, "status": chance.choice(["Paid", "Shipped"]), "total": chance.randrange(10**5) / 100,
-                     "city": chance.choice(["Madrid", "Köln", "Lyon", "Porto"]), "items": items}
+            order = {"id": number, "customer": customer, "status": chance.choice(["Paid", "Shipped"]),
+                     "total": chance.randrange(10**5) / 100, "city": chance.choice(["Madrid", "Köln", "Lyon", "Porto"]), "items": items}
             print(json.dumps(order, ensure_ascii=False), file=file)
     return wanted
 
@@ -76,8 +76,8 @@ def main() -> None:
         print(measure.facts(measure.machine(place)), end="\n\n")
         print(f"{args.records:,} records, {orders.stat().st_size / 1e6:,.0f} MB", end="\n\n")
         times = {name: [each[name] for each in rounds[WARM_ROUNDS:]] for name in commands}
-        print(measure.table(["search", "seconds, median and range"],
-                            [[name, f"{statistics.median(each):.2f} ({min(each):.2f} to {max(each):.2f})"] for name, each in times.items()]))
+        rows = [[name, f"{statistics.median(each):.2f} ({min(each):.2f} to {max(each):.2f})"] for name, each in times.items()]
+        print(measure.table(["search", "seconds, median and range"], rows))
 
 
 if __name__ == "__main__":

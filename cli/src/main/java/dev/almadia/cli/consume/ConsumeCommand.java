@@ -300,7 +300,7 @@ public final class ConsumeCommand extends ClientCommand implements GlobalOptions
   private int readRange(Filter filter, SearchProgress progress) {
     reading.checkUnused();
     // A search that only waited for new records would look as if nothing matched.
-    untilEnd |= Searches.isSearch(filter) && range == null && !follow;
+    untilEnd |= conditions.isSearch() && range == null && !follow;
     String unnamed = untilEnd ? "start" : "end";
     OffsetRange asked = OffsetRange.parse(range == null ? unnamed : range, Instant.now());
     if (follow && (untilEnd || asked.to() != null)) {

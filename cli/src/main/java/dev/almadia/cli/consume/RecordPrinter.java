@@ -89,12 +89,13 @@ final class RecordPrinter {
 
   /** Makes a filter read keys and values as they are printed. A plain filter stays plain. */
   Filter addViews(Filter filter) {
-    if (!Searches.isSearch(filter) && (keyView == null || filter.getKeyPrefix().isEmpty())) {
+    boolean hasDecodedPrefix = (decodes || keyView != null) && !filter.getKeyPrefix().isEmpty();
+    if (!Searches.isSearch(filter) && !hasDecodedPrefix) {
       return filter;
     }
     boolean isInteger = format != null && INTEGER_KEY.matcher(format).find();
     return filter.toBuilder()
-        .setKeyView(view(keyView, isInteger ? View.VIEW_INTEGER : View.VIEW_UNSPECIFIED))
+        .setKeyView(view(keyView, isInteger ? View.VIEW_INTEGER : View.VIEW_SCHEMA))
         .setValueView(view(valueView, View.VIEW_UNSPECIFIED))
         .setMessageName(message)
         .build();

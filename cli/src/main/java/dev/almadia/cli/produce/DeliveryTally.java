@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.produce;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.cli.common.ExitCode;
@@ -13,7 +14,9 @@ import dev.almadia.v1.WriteOutcome;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,7 @@ final class DeliveryTally {
   private final @Nullable OutputStream acks;
   private volatile long firstFailedLine;
   private volatile boolean isStopped;
+  private final CountDownLatch stopped = new CountDownLatch(1);
 
   DeliveryTally(@Nullable OutputStream acks) {
     this.acks = acks;
@@ -173,6 +177,12 @@ final class DeliveryTally {
   /** Nothing more is to be sent: the process ends. */
   synchronized void stop() {
     isStopped = true;
+    stopped.countDown();
+  }
+
+  /** Returns whether the process is told to end within this time. */
+  boolean isStoppedWithin(Duration wait) {
+    return Uninterruptibles.awaitUninterruptibly(stopped, wait);
   }
 
   /** Whether to send no more: no further record can succeed, or the process ends. */

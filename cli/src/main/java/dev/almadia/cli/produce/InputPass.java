@@ -5,6 +5,7 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.codec.text.BadInputException;
 import dev.almadia.codec.text.RecordInput;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 
 /** Reads the input once, to check it or to send it. One thread. */
@@ -75,6 +76,14 @@ final class InputPass {
 
   boolean isFile() {
     return input.isFile();
+  }
+
+  boolean hasGrown() {
+    try {
+      return input.hasGrown();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   boolean hasBuffered() {

@@ -218,7 +218,8 @@ public final class ProduceCommand extends ClientCommand {
       }
       RecordInput.Item last = sender.last();
       if (last != null && input.hasGrown()) {
-        advice.sayGrowth(last.number(), last.isOpen());
+        boolean isLeft = sender.isLastLeft();
+        advice.sayGrowth(last.number() - (isLeft ? 1 : 0), last.isOpen() && !isLeft);
       }
       return pass.unfinishedLine() == 0 ? ExitCode.OK : ExitCode.PARTLY_DONE;
     }

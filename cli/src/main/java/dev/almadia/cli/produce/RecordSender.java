@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class RecordSender {
   private static final int FLUSH_EVERY_RECORDS = 256;
 
+  /** Ctrl-C also ends a pipe's writer, and the end of the input may arrive before the signal. */
+  private static final Duration INTERRUPT_WAIT = Duration.ofMillis(250);
+
   /** What the records go through, and where their outcomes are counted. */
   record Outlet(AlmadiaClient client, Topic topic, Producer producer, DeliveryTally tally) {}
 
@@ -37,6 +40,7 @@ final class RecordSender {
   private final CopiedPartitions copies;
   private final boolean isFile;
   private long sent;
+  private boolean isLastLeft;
   private RecordInput.@Nullable Item last;
 
   /** The state is null for a producer without a name. */
@@ -120,7 +124,8 @@ final class RecordSender {
     if (end == null
         || pass.unfinishedLine() != 0
         || isStored(together.records().size(), target)
-        || isUnfinished(end)) {
+        || isUnfinished(end)
+        || isCutByInterrupt(end)) {
       return;
     }
     PreparedBatch batch = PreparedBatch.of(together.records(), options.codec());
@@ -155,11 +160,21 @@ final class RecordSender {
     return true;
   }
 
+  /** A single line is spared the wait, because scripts send many of those. */
+  private boolean isCutByInterrupt(RecordInput.Item end) {
+    return !isFile && end.number() > 1 && tally.isStoppedWithin(INTERRUPT_WAIT);
+  }
+
+  /** A line without an end is sent only if the input has really ended there. */
   private boolean isUnfinished(RecordInput.Item item) {
     if (!item.isOpen()) {
       return false;
     }
-    if (pass.leavesForLater(item.number())) {
+    if (pass.leavesForLater(item.number()) || isCutByInterrupt(item)) {
+      return true;
+    }
+    if (pass.hasGrown() && !options.isOneBatch()) {
+      isLastLeft = true;
       return true;
     }
     if (isFile && options.followsGrowth()) {
@@ -184,6 +199,11 @@ final class RecordSender {
   /** The last record that was read; null if there was none. */
   RecordInput.@Nullable Item last() {
     return last;
+  }
+
+  /** Whether the last record was not sent, because its line has grown since the check. */
+  boolean isLastLeft() {
+    return isLastLeft;
   }
 
   /** How many records an earlier run had stored. */

@@ -192,6 +192,19 @@ class ImportTest {
   }
 
   @Test
+  void aLineThatHasGrownSinceTheCheckIsLeftForTheNextRun() throws Exception {
+    run("topics create cut --partitions 3").succeeds();
+    String file = "--file " + write(numbers(1_000) + "\nhal");
+    String resume = interrupt("cut", file);
+    write(numbers(1_000) + "\nhalf\n");
+
+    assertThat(run("produce cut " + file + resume).succeeds().err())
+        .endsWith(" --from-line 1001\n");
+    run("produce cut " + file + " --from-line 1001").succeeds();
+    assertThat(read("cut", "%v")).hasSize(1_001).contains("half");
+  }
+
+  @Test
   void aPipeWithANameIsToldToGiveTheWholeInputAgain() {
     run("topics create piped").succeeds();
     for (String options : List.of("--idempotent a --resume", "--idempotent b")) {

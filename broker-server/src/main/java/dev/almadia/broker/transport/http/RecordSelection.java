@@ -11,6 +11,7 @@ import dev.almadia.v1.Filter;
 import dev.almadia.v1.Position;
 import dev.almadia.v1.Record;
 import dev.almadia.v1.SearchReport;
+import dev.almadia.v1.View;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -22,8 +23,8 @@ import java.util.stream.Stream;
  * because it must work during an upgrade, when a leader may be unable to search.
  *
  * <p>One offset for each partition cannot both page through late records and lead into the next
- * range. So a plain read that pages goes by positions, unless it names a lateness. Any other ends
- * with the offsets of the first records after its range.
+ * range. So only a plain read that names a lateness pages by timestamp. Any other ends with the
+ * offsets of the first records after its range, and goes by positions if it begins at offsets.
  */
 final class RecordSelection {
   private final Filter filter;
@@ -39,9 +40,12 @@ final class RecordSelection {
 
   RecordSelection(Request request, Position from, Position to) {
     boolean isSearch = isSearch(request);
-    pages = request.text("count").isPresent() || request.text("offsets").isPresent();
+    boolean hasOffsets = request.text("offsets").isPresent();
+    pages =
+        request.text("max-lateness").isPresent()
+            && (hasOffsets || request.text("count").isPresent());
     boolean hasTimes = from.hasTimestampMs() && request.text("to").orElse("").startsWith("@");
-    isByTime = isSearch || (hasTimes && (!pages || request.text("max-lateness").isPresent()));
+    isByTime = isSearch || (hasTimes && (pages || !hasOffsets));
     Filter.Builder times = Filter.newBuilder();
     if (isByTime && from.hasTimestampMs()) {
       times.setFromTimeMs(from.getTimestampMs());
@@ -61,6 +65,9 @@ final class RecordSelection {
           .setTimeZone(request.text("time-zone").orElse(""))
           .setMessageName(request.text("message").orElse(""))
           .mergeFrom(times.build());
+    }
+    if (!conditions.getKeyPrefix().isEmpty() && request.flag(RecordDecoding.PARAMETER, false)) {
+      conditions.setKeyView(View.VIEW_SCHEMA);
     }
     filter = conditions.build();
     localTimes = isSearch ? Filter.getDefaultInstance() : times.build();

@@ -495,6 +495,7 @@ class HttpApiTest {
 
     assertThat(read(hour)).containsExactly("a", "d");
     assertThat(read(hour + "&decode&offsets=0:1&max-lateness=1d")).containsExactly("d");
+    assertThat(read(hour + "&count=9")).containsExactly("a", "d");
     assertThat(read(hour + "&search=d")).containsExactly("d");
     assertThat(read(hour + "&search=c")).isEmpty();
     assertThat(read(hour + "&time-zone=Europe/Madrid")).containsExactly("c");
