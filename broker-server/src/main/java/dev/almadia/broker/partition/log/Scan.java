@@ -3,7 +3,6 @@ package dev.almadia.broker.partition.log;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.KafkaBatches;
 import dev.almadia.broker.partition.core.record.LostRanges;
 import dev.almadia.broker.partition.core.record.ReadableBatch;
@@ -17,10 +16,10 @@ import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.MirrorStamp;
 import dev.almadia.raft.core.Entry;
+import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.core.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -304,11 +303,9 @@ public final class Scan {
     skipGap(toOffset);
   }
 
-  /** The highest time of the batch that the sink has now, if that is known without its records. */
-  public OptionalLong highestTimeMs(ReadableBatch batch) {
-    return current == null
-        ? OptionalLong.empty()
-        : BatchRecords.highestTimeMs(batch.stored(), current.header().maxTimestampMs());
+  /** The header of the entry whose batch the sink has now; null if that is from a segment. */
+  public @Nullable EntryHeader header() {
+    return current == null ? null : current.header();
   }
 
   private void encode(ReadableBatch batch) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.segment;
 
+import dev.almadia.broker.partition.core.record.BatchRecords;
 import dev.almadia.broker.partition.core.record.LostRanges;
+import dev.almadia.broker.partition.core.record.RecordForm;
 import dev.almadia.broker.partition.core.record.StoredBatches;
 import dev.almadia.broker.partition.core.segment.SegmentWriter;
 import dev.almadia.broker.partition.log.OpenBlocks;
@@ -11,6 +13,7 @@ import dev.almadia.broker.transport.core.ByteSlice;
 import dev.almadia.broker.transport.grpc.ByteSlices;
 import dev.almadia.internal.v1.LostRange;
 import dev.almadia.internal.v1.Segment;
+import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.StoreException;
 import java.util.ArrayList;
@@ -50,6 +53,10 @@ final class Roll {
   private long nextOffset;
   private long nextIndex;
   private boolean hasOld;
+
+  /** The header of the last entry that a scan has passed on; null if there was none. */
+  private @Nullable EntryHeader lastHeader;
+
   private boolean isOver;
 
   Roll(SegmentWork work, Partition partition, long firstOffset, NewFile file, boolean indexesKeys) {
@@ -166,7 +173,7 @@ final class Roll {
     List<Scanned> scanned = new ArrayList<>();
     Scan.Sink sink =
         (batch, at) -> {
-          scanned.add(new Scanned(at.isAborted(), at.highestTimeMs(batch)));
+          scanned.add(new Scanned(at.isAborted(), highestTimeMs(batch.stored(), at.header())));
           Scan.UNCHANGED.encode(batch, at);
         };
     Scan scan =
@@ -186,6 +193,18 @@ final class Roll {
     nextOffset = isOver ? writer.endOffset() : scan.nextOffset();
     nextIndex = isOver ? nextIndex : scan.nextIndex();
     return Math.max(1, scan.bytes());
+  }
+
+  /** Empty unless the headers prove it. That spares reading the records, and inflating them. */
+  private OptionalLong highestTimeMs(StoredBatches.Stored batch, @Nullable EntryHeader header) {
+    EntryHeader before = lastHeader;
+    lastHeader = header;
+    if (header == null) {
+      return OptionalLong.empty();
+    }
+    return before == null || batch.form() == RecordForm.KAFKA
+        ? BatchRecords.highestTimeMs(batch, header.maxTimestampMs())
+        : BatchRecords.highestTimeMs(batch, before, header);
   }
 
   private void add(ByteSlice batch, Scanned scanned, Range range) {

@@ -67,7 +67,7 @@ public record ProducerState(
       new ProducerState(0, 0, Numbering.NONE, 0, -1, 0, List.of(), List.of());
 
   public ProducerState {
-    runs = List.copyOf(runs);
+    runs = Runs.of(runs);
     complete = List.copyOf(complete);
   }
 
@@ -87,14 +87,14 @@ public record ProducerState(
   ProducerState appended(ProducerStamp stamp, long firstOffset, long appendMs) {
     // A Kafka producer's sequences restart with each epoch.
     boolean restarts = stamp.epoch() > epoch && KafkaProducers.isKafka(stamp.producerId());
-    List<Run> newRuns = new ArrayList<>(restarts ? List.of() : runs);
+    Runs newRuns = restarts ? Runs.NONE : Runs.of(runs);
     long offset = firstOffset;
     long last = lastSequence;
     boolean isLastWhole = true;
     for (SequenceRange range : stamp.ranges()) {
       isLastWhole = range.duplicates() == 0;
       if (isLastWhole) {
-        addRun(newRuns, range, offset);
+        newRuns = withRun(newRuns, range, offset);
       }
       offset += range.storedCount();
       last = range.lastSequence();
@@ -106,7 +106,7 @@ public record ProducerState(
         last,
         isLastWhole ? offset - 1 : -1,
         offset > firstOffset ? appendMs : lastAppendMs,
-        newest(newRuns, FrozenLimits.RUNS_OF_PRODUCER_MAX),
+        newRuns,
         stamp.routed()
             ? newest(withSpan(stamp.completeFrom(), last), FrozenLimits.SPANS_OF_PRODUCER_MAX)
             : complete);
@@ -116,17 +116,17 @@ public record ProducerState(
     return all.size() > max ? all.subList(all.size() - max, all.size()) : all;
   }
 
-  private static void addRun(List<Run> known, SequenceRange range, long firstOffset) {
+  private static Runs withRun(Runs known, SequenceRange range, long firstOffset) {
     Run last = known.isEmpty() ? null : known.get(known.size() - 1);
     if (last != null && continues(last, range, firstOffset)) {
       SequenceRange before = last.range();
       SequenceRange joined =
           new SequenceRange(
               before.firstSequence(), range.lastSequence(), before.count() + range.count());
-      known.set(known.size() - 1, new Run(joined, last.firstOffset()));
-    } else {
-      known.add(new Run(range, firstOffset));
+      return known.with(0, known.size() - 1, new Run(joined, last.firstOffset()));
     }
+    int from = Math.max(0, known.size() + 1 - FrozenLimits.RUNS_OF_PRODUCER_MAX);
+    return known.with(from, known.size(), new Run(range, firstOffset));
   }
 
   /**

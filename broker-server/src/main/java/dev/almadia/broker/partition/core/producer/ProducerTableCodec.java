@@ -87,7 +87,8 @@ final class ProducerTableCodec {
     out.varint(state.runs().size());
     long sequence = 0;
     long offset = 0;
-    for (Run run : state.runs()) {
+    for (int i = 0; i < state.runs().size(); i++) {
+      Run run = state.runs().get(i);
       SequenceRange range = run.range();
       out.varint(range.firstSequence() - sequence);
       out.varint(range.count());
@@ -150,10 +151,11 @@ final class ProducerTableCodec {
     long lastSequence = in.number(end);
     long lastOffset = in.number(end) - 1;
     long lastAppendMs = in.number(end);
-    List<Run> runs = new ArrayList<>();
+    int size = in.count(end, FrozenLimits.RUNS_OF_PRODUCER_MAX);
+    Runs.Builder runs = new Runs.Builder(size);
     long sequence = 0;
     long offset = 0;
-    for (int left = in.count(end, FrozenLimits.RUNS_OF_PRODUCER_MAX); left > 0; left--) {
+    for (int left = size; left > 0; left--) {
       long first = sequence + in.number(end);
       int count = in.count(end, Integer.MAX_VALUE);
       long last = first + count - 1 + in.number(end);
@@ -163,7 +165,14 @@ final class ProducerTableCodec {
       offset = run.firstOffset() + count;
     }
     return new ProducerState(
-        epoch, session, numbering, lastSequence, lastOffset, lastAppendMs, runs, complete(in, end));
+        epoch,
+        session,
+        numbering,
+        lastSequence,
+        lastOffset,
+        lastAppendMs,
+        runs.build(),
+        complete(in, end));
   }
 
   private static List<Span> complete(WireReader in, int end) {

@@ -10,6 +10,7 @@ import dev.almadia.codec.CodecException;
 import dev.almadia.codec.kafka.KafkaBatch;
 import dev.almadia.codec.kafka.KafkaBatchFilter;
 import dev.almadia.codec.kafka.KafkaRecords;
+import dev.almadia.raft.core.EntryHeader;
 import dev.almadia.v1.Codec;
 import dev.almadia.v1.ErrorReason;
 import java.nio.ByteBuffer;
@@ -66,6 +67,25 @@ public final class BatchRecords {
         RecordTimes.of(givenMs, appendTimeMs) == givenMs
             && (givenMs >= appendTimeMs || logTimeMs < appendTimeMs);
     return isProven ? OptionalLong.of(givenMs) : OptionalLong.empty();
+  }
+
+  /**
+   * The highest time of a batch that is a whole entry, if that entry has raised the log's highest
+   * time. It is then the batch's own, unless a timestamp far ahead was cut off.
+   */
+  public static OptionalLong highestTimeMs(
+      StoredBatches.Stored batch, EntryHeader before, EntryHeader own) {
+    long timeMs = own.maxTimestampMs();
+    boolean isProven =
+        before.index() + 1 == own.index()
+            && before.nextOffset() == batch.firstOffset()
+            && own.nextOffset() == batch.nextOffset()
+            && batch.form() != RecordForm.KAFKA
+            && batch.mirrored() == null
+            && batch.transaction().id().length() == 0
+            && timeMs > before.maxTimestampMs()
+            && timeMs < batch.appendTimeMs() + RecordTimes.AHEAD_MS_MAX;
+    return isProven ? OptionalLong.of(timeMs) : OptionalLong.empty();
   }
 
   private static void visitKafka(StoredBatches.Stored stored, Visitor visitor)
