@@ -38,6 +38,9 @@ final class PayloadPlacer {
   /** Each group's newest share of the current file. */
   private final Map<Long, PayloadShare> shares = new HashMap<>();
 
+  /** The share that the last entries have extended, until it is in their batch; null if none. */
+  private @Nullable PayloadShare growing;
+
   private volatile boolean isAllowed;
   private volatile boolean hasFormat;
   private boolean hasPlaced;
@@ -93,6 +96,7 @@ final class PayloadPlacer {
       shares.clear();
     }
     round = place;
+    growing = null;
     isSynced = synced;
     placesAll = false;
     allBytes += bytes;
@@ -135,9 +139,20 @@ final class PayloadPlacer {
             ? new PayloadShare(place, groupId, index, index, payloadBytes)
             : share.with(index, payloadBytes);
     shares.put(groupId, share);
-    batch.put(files.family(RocksFiles.SHARES), share.start().encode(), share.value());
+    if (growing != null && !growing.start().equals(share.start())) {
+      putShare(batch);
+    }
+    growing = share;
     files.onPlaced(payloadBytes);
     return place;
+  }
+
+  /** Adds one row for all consecutive entries of a group. Call it after a round's last row. */
+  void putShare(WriteBatch batch) throws RocksDBException {
+    if (growing != null) {
+      batch.put(files.family(RocksFiles.SHARES), growing.start().encode(), growing.value());
+      growing = null;
+    }
   }
 
   /** Returns false if the disk has no space to note the format. */

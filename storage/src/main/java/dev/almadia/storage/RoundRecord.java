@@ -221,6 +221,7 @@ final class RoundRecord {
         default -> throw new IllegalArgumentException("operation " + kind);
       }
     }
+    placer.putShare(batch);
   }
 
   /** Sees an operation. A deletion has an empty value; that of a range has its end as the value. */
