@@ -7,6 +7,7 @@ import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.BrokerError;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataGrowth;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
@@ -33,9 +34,6 @@ public final class MetadataShares implements MetadataListener {
   private final FairShares partitions;
   private final Function<MetadataCommand, CompletableFuture<MetadataResult>> log;
 
-  /** Shard thread only. */
-  private MetadataImage counted = MetadataImage.EMPTY;
-
   public MetadataShares(
       MemoryBounds memory,
       int partitionsMax,
@@ -50,9 +48,8 @@ public final class MetadataShares implements MetadataListener {
   }
 
   @Override
-  public void imageChanged(MetadataImage before, MetadataImage after) {
-    count(MetadataGrowth.between(counted, after), LongUnaryOperator.identity());
-    counted = after;
+  public void imageChanged(ImageDiff diff) {
+    count(MetadataGrowth.of(diff), LongUnaryOperator.identity());
   }
 
   private void count(MetadataGrowth growth, LongUnaryOperator amount) {
@@ -101,8 +98,9 @@ public final class MetadataShares implements MetadataListener {
             || (command.hasPutMirror()
                 && !image.mirrors().containsKey(command.getPutMirror().getMirror().getMirror()));
     return mayGrow
-        ? MetadataGrowth.between(
-            image, MetadataImages.apply(image, image.revision() + 1, command).image())
+        ? MetadataGrowth.of(
+            ImageDiff.between(
+                image, MetadataImages.apply(image, image.revision() + 1, command).image()))
         : NONE;
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metrics;
 
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.TopicNames;
@@ -65,8 +66,14 @@ public final class TopicTraffic {
   }
 
   /** Drops the counters of deleted topics. Call it after the metadata has changed. */
-  public synchronized void removeDeletedTopics() {
-    topics.entrySet().removeIf(topic -> !exists(topic.getKey(), topic.getValue()));
+  public synchronized void removeDeletedTopics(ImageDiff diff) {
+    for (var change : diff.topics()) {
+      TopicImage former = change.before();
+      if (former != null) {
+        topics.computeIfPresent(
+            former.name(), (name, counters) -> exists(name, counters) ? counters : null);
+      }
+    }
   }
 
   private boolean exists(String name, Counters counters) {

@@ -5,6 +5,7 @@ import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.cluster.MetadataChanges;
 import dev.almadia.broker.cluster.MetadataLeaderCall;
 import dev.almadia.broker.coordinator.GroupCalls;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.mirror.core.PromotionGate;
@@ -79,10 +80,11 @@ public final class MirrorServices implements MetadataListener, AutoCloseable {
    * switch.
    */
   @Override
-  public void imageChanged(MetadataImage before, MetadataImage after) {
+  public void imageChanged(ImageDiff diff) {
+    MetadataImage after = diff.after();
     if (!isStarted
         && (!after.mirrors().isEmpty()
-            || (after.revision() > before.revision() + 1
+            || (after.revision() > diff.before().revision() + 1
                 && after.topics().values().stream()
                     .anyMatch(topic -> topic.config().hasMirroredFrom())))) {
       isStarted = true;

@@ -3,7 +3,7 @@ package dev.almadia.broker.schema;
 
 import dev.almadia.broker.cluster.ControlParts;
 import dev.almadia.broker.core.Caller;
-import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metrics.Metric;
 import dev.almadia.broker.routing.Leaders;
@@ -107,8 +107,8 @@ public final class SchemaLog implements MetadataListener, AutoCloseable {
   }
 
   @Override
-  public void imageChanged(MetadataImage before, MetadataImage after) {
-    if (SchemaPartition.raftGroupOf(after) != 0) {
+  public void imageChanged(ImageDiff diff) {
+    if (SchemaPartition.raftGroupOf(diff.after()) != 0) {
       follower.startWatching();
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.placement.CatchUpThrottles;
@@ -24,9 +25,9 @@ final class CatchUpThrottle implements MetadataListener {
 
   @Override
   @SuppressWarnings("ReferenceEquality")
-  public void imageChanged(MetadataImage before, MetadataImage after) {
-    if (before.operations() != after.operations()) {
-      follow(after);
+  public void imageChanged(ImageDiff diff) {
+    if (diff.before().operations() != diff.after().operations()) {
+      follow(diff.after());
     }
   }
 

@@ -5,6 +5,8 @@ import dev.almadia.broker.cluster.ControlContext;
 import dev.almadia.broker.cluster.membership.RepairNote;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.metadata.core.BrokerImage;
+import dev.almadia.broker.metadata.core.ImageDiff;
+import dev.almadia.broker.metadata.core.ImageDiff.Change;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
@@ -137,7 +139,9 @@ final class PartitionManager implements MetadataListener {
   }
 
   @Override
-  public void imageChanged(MetadataImage before, MetadataImage after) {
+  public void imageChanged(ImageDiff diff) {
+    MetadataImage before = diff.before();
+    MetadataImage after = diff.after();
     image = after;
     if (isFrozen) {
       return;
@@ -152,28 +156,11 @@ final class PartitionManager implements MetadataListener {
       // A checkpoint may have skipped the whole life of a topic.
       forgetDeleted();
     }
-    if (caughtUp == wasCaughtUp && changesOnlyAccess(before, after)) {
-      return;
-    }
-    for (TopicImage topic : before.topics().values()) {
-      TopicImage now = after.topics().get(topic.name());
-      if (now == null || now.topicId() != topic.topicId()) {
-        topic.partitions().forEach(partition -> forget(partition.raftGroupId()));
-      } else if (now.revision() != topic.revision()) {
-        // A restore may have replaced a Raft group.
-        topic.partitions().stream()
-            .map(PartitionImage::raftGroupId)
-            .filter(after::isDeleted)
-            .forEach(this::forget);
-      }
-    }
-    for (TopicImage topic : after.topics().values()) {
-      TopicImage then = before.topics().get(topic.name());
-      if (caughtUp != wasCaughtUp
-          || then == null
-          || then.changeRevision() != topic.changeRevision()) {
-        follow(topic);
-      }
+    diff.topics().forEach(this::forgetRemoved);
+    if (caughtUp == wasCaughtUp) {
+      diff.topics().forEach(this::followChanged);
+    } else {
+      after.topics().values().forEach(this::follow);
     }
     if (!before.metadataGroup().equals(after.metadataGroup())) {
       followMetadataGroup();
@@ -199,11 +186,29 @@ final class PartitionManager implements MetadataListener {
     List.copyOf(running.keySet()).stream().filter(image::isDeleted).forEach(this::forget);
   }
 
-  /** A replay may hold thousands of grants, and must not visit every topic for each. */
-  private static boolean changesOnlyAccess(MetadataImage before, MetadataImage after) {
-    return after.access().revision() == after.revision()
-        && before.topics().equals(after.topics())
-        && before.metadataGroup().equals(after.metadataGroup());
+  private void forgetRemoved(Change<TopicImage> change) {
+    TopicImage then = change.before();
+    TopicImage now = change.after();
+    if (then == null) {
+      return;
+    }
+    if (now == null || now.topicId() != then.topicId()) {
+      then.partitions().forEach(partition -> forget(partition.raftGroupId()));
+    } else if (now.revision() != then.revision()) {
+      // A restore may have replaced a Raft group.
+      then.partitions().stream()
+          .map(PartitionImage::raftGroupId)
+          .filter(image::isDeleted)
+          .forEach(this::forget);
+    }
+  }
+
+  private void followChanged(Change<TopicImage> change) {
+    TopicImage then = change.before();
+    TopicImage now = change.after();
+    if (now != null && (then == null || then.changeRevision() != now.changeRevision())) {
+      follow(now);
+    }
   }
 
   /** A rebuilt replica of the metadata replays images that are older than the other replicas. */

@@ -21,6 +21,7 @@ import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Decision;
 import dev.almadia.broker.core.Decision.Ok;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.MetadataResult;
@@ -325,13 +326,13 @@ public final class RunningBroker implements ControlContext {
   /** Updates links, the leader cache and waiting calls. Shard thread of the metadata group. */
   private final class MetadataObserver implements MetadataListener {
     @Override
-    public void imageChanged(MetadataImage before, MetadataImage after) {
-      if (!before.brokers().equals(after.brokers())) {
+    public void imageChanged(ImageDiff diff) {
+      if (!diff.before().brokers().equals(diff.after().brokers())) {
         membership.connect();
         peers.recheckLinks();
       }
-      measurements.traffic().removeDeletedTopics();
-      waits.changed(after);
+      measurements.traffic().removeDeletedTopics(diff);
+      waits.changed(diff.after());
     }
 
     @Override

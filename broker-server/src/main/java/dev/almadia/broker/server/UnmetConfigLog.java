@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
-import dev.almadia.broker.metadata.core.MetadataImage;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataListener;
 import dev.almadia.broker.metadata.core.TopicImage;
 import dev.almadia.broker.metadata.core.topics.UnmetConfigs;
@@ -25,24 +25,25 @@ record UnmetConfigLog(BooleanSupplier isServing, Consumer<String> log) implement
   }
 
   @Override
-  public void imageChanged(MetadataImage before, MetadataImage after) {
+  public void imageChanged(ImageDiff diff) {
     if (!isServing.getAsBoolean()) {
       return;
     }
-    for (TopicImage topic : after.topics().values()) {
-      if (topic.revision() > before.revision()) {
-        TopicImage former = before.topic(topic.name());
+    long known = diff.before().revision();
+    for (var change : diff.topics()) {
+      TopicImage former = change.before();
+      TopicImage topic = change.after();
+      if (topic != null && topic.revision() > known) {
         logNew(UnmetConfigs.of(topic), former == null ? List.of() : UnmetConfigs.of(former));
       }
     }
-    after
-        .queueGroups()
-        .forEach((name, group) -> {
-          var former = before.queueGroups().get(name);
-          if (group.getRevision() > before.revision()) {
-            logNew(UnmetConfigs.of(group), former == null ? List.of() : UnmetConfigs.of(former));
-          }
-        });
+    for (var change : diff.queueGroups()) {
+      var former = change.before();
+      var group = change.after();
+      if (group != null && group.getRevision() > known) {
+        logNew(UnmetConfigs.of(group), former == null ? List.of() : UnmetConfigs.of(former));
+      }
+    }
   }
 
   private void logNew(List<Unmet> now, List<Unmet> known) {

@@ -8,6 +8,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.FairShares;
 import dev.almadia.broker.config.MemoryBounds;
 import dev.almadia.broker.core.Images;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataGrowth;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
@@ -40,7 +41,7 @@ class MetadataSharesTest {
 
   private MetadataResult apply(MetadataCommand command) {
     MetadataResult result = MetadataImages.apply(image, image.revision() + 1, command);
-    shares.imageChanged(image, result.image());
+    shares.imageChanged(ImageDiff.between(image, result.image()));
     image = result.image();
     return result;
   }
@@ -136,7 +137,7 @@ class MetadataSharesTest {
                         .setDeleteTopic(DeleteTopic.newBuilder().setTopic(name));
               });
 
-      MetadataGrowth whole = MetadataGrowth.between(MetadataImage.EMPTY, image);
+      MetadataGrowth whole = MetadataGrowth.of(ImageDiff.between(MetadataImage.EMPTY, image));
       assertThat(bytes.used()).isEqualTo(whole.allBytes());
       assertThat(bytes.heldBy(owner)).isEqualTo(whole.bytes().getOrDefault(owner, 0L));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import dev.almadia.broker.core.Lineage;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataGroupImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.Skips;
@@ -37,7 +38,7 @@ class MetricsPageTest {
         0,
         "",
         new TreeMap<>(),
-        topics,
+        new TreeMap<>(topics),
         new TreeMap<>(),
         0,
         MetadataGroupImage.NONE,
@@ -94,8 +95,9 @@ class MetricsPageTest {
     traffic.written(orders, 2, 20);
     measurements.groupLag().replace(List.of(new Lag("billing", "orders", 2, 1, 0)), 0);
 
+    MetadataImage before = image();
     topics.clear();
-    traffic.removeDeletedTopics();
+    traffic.removeDeletedTopics(ImageDiff.between(before, image()));
     traffic.read(orders, 1, 10);
 
     assertThat(traffic.byTopic()).isEmpty();

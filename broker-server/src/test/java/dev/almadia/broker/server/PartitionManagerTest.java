@@ -10,8 +10,11 @@ import dev.almadia.broker.config.ObjectStoreConfig;
 import dev.almadia.broker.coordinator.CoordinatorCapacities;
 import dev.almadia.broker.coordinator.CoordinatorMachines;
 import dev.almadia.broker.core.Commands;
+import dev.almadia.broker.core.RandomHistory;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImages;
+import dev.almadia.broker.metadata.core.PartitionImage;
 import dev.almadia.broker.partition.core.segment.SegmentLimits;
 import dev.almadia.broker.partition.log.LocalPartitions;
 import dev.almadia.broker.partition.log.LocalSegments;
@@ -22,7 +25,9 @@ import dev.almadia.internal.v1.BrokerRegistration;
 import dev.almadia.internal.v1.InitCluster;
 import dev.almadia.internal.v1.MetadataCommand;
 import dev.almadia.raft.core.config.GroupConfig;
+import dev.almadia.raft.core.config.MemberTarget;
 import dev.almadia.raft.core.log.RestoredLog;
+import dev.almadia.raft.shard.GroupSpec;
 import dev.almadia.raft.shard.RaftGroups;
 import dev.almadia.raft.store.RestoredGroup;
 import dev.almadia.storage.SegmentFiles;
@@ -32,11 +37,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PartitionManagerTest {
   private final List<Long> targeted = new ArrayList<>();
+  private final Map<Long, Integer> opened = new TreeMap<>();
+  private final Map<Long, MemberTarget> targets = new TreeMap<>();
   private final PartitionManager manager = newManager();
   private MetadataImage image = MetadataImage.EMPTY;
 
@@ -54,7 +64,7 @@ class PartitionManagerTest {
             .setRegisterBroker(
                 BrokerRegistration.newBuilder()
                     .setBrokerId(1)
-                    .setIncarnation("disk")
+                    .setIncarnation("i1")
                     .setEndpoint("one:1")
                     .setInternalEndpoint("one:2")));
     raftGroups.forEach(raftGroup -> replay(Commands.create("t" + raftGroup, List.of(1))));
@@ -62,10 +72,34 @@ class PartitionManagerTest {
     assertThat(targeted).isEqualTo(raftGroups);
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  void followingTheChangesLeavesTheReplicasThatTheWholeImageNames(long seed) {
+    manager.openRestored(List.of(), true);
+    RandomHistory history = new RandomHistory(seed);
+    for (int step = 0; step < 500; step++) {
+      MetadataImage before = image;
+      image = history.next();
+      manager.imageChanged(ImageDiff.between(before, image));
+
+      Map<Long, Integer> wanted = new TreeMap<>();
+      for (var placed : image.partitionsByRaftGroup().values()) {
+        PartitionImage partition = placed.partition();
+        if (partition.replicaOn(1) != 0) {
+          wanted.put(partition.raftGroupId(), partition.replicaOn(1));
+          assertThat(targets.get(partition.raftGroupId()))
+              .isEqualTo(
+                  new MemberTarget(partition.targetRevision(), partition.target(), List.of()));
+        }
+      }
+      assertThat(opened).isEqualTo(wanted);
+    }
+  }
+
   private void replay(MetadataCommand.Builder command) {
     MetadataImage before = image;
     image = MetadataImages.apply(before, before.revision() + 1, command.build()).image();
-    manager.imageChanged(before, image);
+    manager.imageChanged(ImageDiff.between(before, image));
   }
 
   private static LocalSegments noSegments(ControlContext broker) {
@@ -79,7 +113,7 @@ class PartitionManagerTest {
     return new LocalSegments(broker, files, SegmentLimits.DEFAULT, bucket);
   }
 
-  /** Broker 1, whose Raft groups only note that they got a target. */
+  /** Broker 1, whose Raft groups only note their replicas and targets. */
   private PartitionManager newManager() {
     ControlContext broker =
         (ControlContext)
@@ -93,10 +127,23 @@ class PartitionManagerTest {
                       case "image" -> image;
                       case "nanoTime" -> 0L;
                       case "memory" -> MemoryBounds.detached();
-                      case "incarnation" -> "disk";
+                      case "incarnation" -> "i1";
                       case "meters" -> new SimpleMeterRegistry();
-                      case "setTarget" -> targeted.add((Long) args[0]);
-                      case "open", "setSynced", "note" -> null;
+                      case "setTarget" -> {
+                        targets.put((Long) args[0], (MemberTarget) args[1]);
+                        yield targeted.add((Long) args[0]);
+                      }
+                      case "open" -> {
+                        GroupSpec spec = (GroupSpec) args[0];
+                        assertThat(opened.put(spec.groupId(), spec.selfId())).isNull();
+                        yield null;
+                      }
+                      case "close" -> {
+                        assertThat(opened.remove((Long) args[0])).isNotNull();
+                        yield null;
+                      }
+                      case "replicaId" -> 0;
+                      case "setSynced", "note" -> null;
                       default -> throw new UnsupportedOperationException(method.getName());
                     });
     LocalPartitions partitions =

@@ -4,6 +4,7 @@ package dev.almadia.broker.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.almadia.broker.core.Images;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.topics.TopicCommands;
 import dev.almadia.v1.CreateTopicRequest;
@@ -20,8 +21,8 @@ class UnmetConfigLogTest {
   void configIsLoggedOnceWhenItIsSet() {
     var log = new UnmetConfigLog(() -> true, lines::add);
 
-    log.imageChanged(empty, created);
-    log.imageChanged(created, Images.with(created, "other", 1, 3));
+    log.imageChanged(ImageDiff.between(empty, created));
+    log.imageChanged(ImageDiff.between(created, Images.with(created, "other", 1, 3)));
 
     assertThat(lines)
         .singleElement()
@@ -31,7 +32,7 @@ class UnmetConfigLogTest {
 
   @Test
   void replayLogsNothing() {
-    new UnmetConfigLog(() -> false, lines::add).imageChanged(empty, created);
+    new UnmetConfigLog(() -> false, lines::add).imageChanged(ImageDiff.between(empty, created));
 
     assertThat(lines).isEmpty();
   }

@@ -3,6 +3,8 @@ package dev.almadia.broker.cluster.core;
 
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.ForcedNote;
+import dev.almadia.broker.metadata.core.ImageDiff;
+import dev.almadia.broker.metadata.core.ImageDiff.Change;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.OperationImage;
@@ -15,6 +17,7 @@ import dev.almadia.v1.ClusterEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
 
 /**
  * Compares two snapshots of the cluster and describes each difference as a one-line event. Changes
@@ -128,8 +131,13 @@ public final class ClusterEvents {
   }
 
   private void topics() {
-    for (TopicImage topic : now.topics().values()) {
-      TopicImage known = old.topics().get(topic.name());
+    List<Change<TopicImage>> changes = ImageDiff.between(old, now).topics();
+    for (Change<TopicImage> change : changes) {
+      TopicImage known = change.before();
+      TopicImage topic = change.after();
+      if (topic == null) {
+        continue;
+      }
       String resource = "topics/" + topic.name();
       if (known == null || known.topicId() != topic.topicId()) {
         String what =
@@ -141,8 +149,9 @@ public final class ClusterEvents {
         changed(known, topic);
       }
     }
-    for (TopicImage topic : old.topics().values()) {
-      if (!now.topics().containsKey(topic.name())) {
+    for (Change<TopicImage> change : changes) {
+      TopicImage topic = change.before();
+      if (topic != null && change.after() == null) {
         add("TOPIC_DELETED", "topics/" + topic.name(), "topic '" + topic.name() + "' was deleted");
       }
     }
@@ -197,18 +206,19 @@ public final class ClusterEvents {
   }
 
   private void leaders() {
-    leader(MetadataImage.METADATA_GROUP, "metadata");
+    leader(MetadataImage.METADATA_GROUP, () -> "metadata");
     for (PartitionOfTopic placed : now.partitionsByRaftGroup().values()) {
-      leader(placed.partition().raftGroupId(), placed.resource());
+      leader(placed.partition().raftGroupId(), placed::resource);
     }
   }
 
-  private void leader(long raftGroupId, String resource) {
+  private void leader(long raftGroupId, Supplier<String> name) {
     Leader was = before.leaders().get(raftGroupId);
     Leader is = after.leaders().get(raftGroupId);
     if (is == null || is.equals(was)) {
       return;
     }
+    String resource = name.get();
     int from = was == null ? LeaderTable.NONE.brokerId() : was.brokerId();
     if (is.brokerId() == 0) {
       if (from != 0) {

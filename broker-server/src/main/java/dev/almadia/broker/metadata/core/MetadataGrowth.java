@@ -2,10 +2,10 @@
 package dev.almadia.broker.metadata.core;
 
 import dev.almadia.broker.core.Caller;
+import dev.almadia.broker.metadata.core.ImageDiff.Change;
 import dev.almadia.internal.v1.StoredQueueGroup;
-import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.ObjLongConsumer;
 
@@ -32,22 +32,19 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
   /** A field that this version does not know is parsed into lists of objects. */
   private static final long UNKNOWN_FACTOR = 100;
 
-  public static MetadataGrowth between(MetadataImage before, MetadataImage after) {
+  public static MetadataGrowth of(ImageDiff diff) {
     MetadataGrowth growth = new MetadataGrowth(new TreeMap<>(), new TreeMap<>());
-    compare(
-        before.topics(),
-        after.topics(),
+    count(
+        diff.topics(),
         (topic, sign) -> {
           growth.bytes.merge(topic.createdBy(), sign * bytesOf(topic), Long::sum);
           growth.partitions.merge(topic.createdBy(), sign * topic.partitions().size(), Long::sum);
         });
-    compare(
-        before.queueGroups(),
-        after.queueGroups(),
+    count(
+        diff.queueGroups(),
         (group, sign) -> growth.bytes.merge(group.getOwner(), sign * bytesOf(group), Long::sum));
-    compare(
-        before.mirrors(),
-        after.mirrors(),
+    count(
+        diff.mirrors(),
         (mirror, sign) ->
             growth.bytes.merge(
                 Caller.NOBODY,
@@ -58,27 +55,16 @@ public record MetadataGrowth(Map<String, Long> bytes, Map<String, Long> partitio
     return growth;
   }
 
-  /** Reports removed values with -1, and added ones with 1. Images share what has not changed. */
-  @SuppressWarnings("ReferenceEquality")
-  private static <V> void compare(
-      NavigableMap<String, V> before, NavigableMap<String, V> after, ObjLongConsumer<V> changed) {
-    if (before == after) {
-      return;
+  /** Reports removed values with -1, and added ones with 1. */
+  private static <V> void count(List<Change<V>> changes, ObjLongConsumer<V> counter) {
+    for (Change<V> change : changes) {
+      if (change.before() != null) {
+        counter.accept(change.before(), -1);
+      }
+      if (change.after() != null) {
+        counter.accept(change.after(), 1);
+      }
     }
-    var old = new ArrayDeque<>(before.entrySet());
-    after.forEach((name, value) -> {
-      while (!old.isEmpty()
-          && old.element().getValue() != value
-          && old.element().getKey().compareTo(name) <= 0) {
-        changed.accept(old.remove().getValue(), -1);
-      }
-      if (!old.isEmpty() && old.element().getValue() == value) {
-        old.remove();
-      } else {
-        changed.accept(value, 1);
-      }
-    });
-    old.forEach(removed -> changed.accept(removed.getValue(), -1));
   }
 
   private static long bytesOf(TopicImage topic) {

@@ -8,10 +8,10 @@ public interface MetadataListener {
   /**
    * A command changed the image, or a checkpoint replaced it and skipped some revisions.
    *
-   * @param before what it was, or the empty image at the first call
-   * @param after what it is now; readable from {@link MetadataStateMachine#image()} already
+   * @param diff from the previous image, which is empty at the first call, to the one that {@link
+   *     MetadataStateMachine#image()} already returns
    */
-  void imageChanged(MetadataImage before, MetadataImage after);
+  void imageChanged(ImageDiff diff);
 
   /** Role, leader or commit of Raft group 0 changed. */
   default void viewChanged(GroupView view) {}

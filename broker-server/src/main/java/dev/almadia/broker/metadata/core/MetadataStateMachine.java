@@ -93,7 +93,7 @@ public final class MetadataStateMachine implements StateMachine {
     MetadataImage before = image;
     image = Objects.requireNonNull(ImageReader.read(state));
     noteSkips(before, image.revision() - image.skips().revisions());
-    listeners.forEach(listener -> listener.imageChanged(before, image));
+    publish(before);
   }
 
   @Override
@@ -103,7 +103,7 @@ public final class MetadataStateMachine implements StateMachine {
       image = Skips.afterConfig(before, entry.index(), GroupConfigCodec.decode(entry.payload()));
       noteSkips(before, entry.index());
       if (!image.skips().equals(before.skips())) {
-        listeners.forEach(listener -> listener.imageChanged(before, image));
+        publish(before);
       }
       return;
     }
@@ -118,9 +118,12 @@ public final class MetadataStateMachine implements StateMachine {
       keepRefusal(entry.index(), result.outcome());
       return;
     }
-    for (MetadataListener listener : listeners) {
-      listener.imageChanged(before, image);
-    }
+    publish(before);
+  }
+
+  private void publish(MetadataImage before) {
+    ImageDiff diff = ImageDiff.between(before, image);
+    listeners.forEach(listener -> listener.imageChanged(diff));
   }
 
   @Override

@@ -16,9 +16,14 @@ public final class Checkpoints {
     return edit.build();
   }
 
+  /** An equal image that shares nothing with this one. */
+  public static MetadataImage restored(MetadataImage image) {
+    return ImageReader.read(ImageWriter.write(image));
+  }
+
   public static void assertRestored(MetadataImage any) {
     MetadataImage image = atNewestLevel(any);
-    MetadataImage read = ImageReader.read(ImageWriter.write(image));
+    MetadataImage read = restored(image);
     assertThat(ImageHash.of(read)).isEqualTo(ImageHash.of(image));
     assertThat(ImageWriter.write(read)).isEqualTo(ImageWriter.write(image));
     assertThat(

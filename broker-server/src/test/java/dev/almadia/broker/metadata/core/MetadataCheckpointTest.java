@@ -31,7 +31,7 @@ class MetadataCheckpointTest {
   void listenersHearOfARestoredImage() {
     List<Long> revisions = new ArrayList<>();
     machine.addListener(
-        (before, after) -> revisions.addAll(List.of(before.revision(), after.revision())));
+        diff -> revisions.addAll(List.of(diff.before().revision(), diff.after().revision())));
 
     machine.restore(ImageWriter.write(newer));
 

@@ -221,7 +221,7 @@ class MetadataImagesTest {
   void theStateMachineTellsProposersAndListenersWhatHappened() {
     MetadataStateMachine machine = new MetadataStateMachine();
     List<Long> heard = new ArrayList<>();
-    machine.addListener((before, after) -> heard.add(after.revision()));
+    machine.addListener(diff -> heard.add(diff.after().revision()));
 
     machine.apply(entry(1, register(1, "a").build().toByteArray()));
     machine.apply(entry(2, delete("none", 0).build().toByteArray()));

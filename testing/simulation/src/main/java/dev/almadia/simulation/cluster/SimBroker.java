@@ -6,6 +6,7 @@ import dev.almadia.broker.config.BrokerConfig;
 import dev.almadia.broker.config.HttpAccess;
 import dev.almadia.broker.config.KafkaConfig;
 import dev.almadia.broker.config.SecurityConfig;
+import dev.almadia.broker.metadata.core.ImageDiff;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
 import dev.almadia.broker.metadata.core.MetadataListener;
@@ -672,7 +673,9 @@ public final class SimBroker implements BrokerWatch {
 
   private final class ImageWatcher implements MetadataListener {
     @Override
-    public void imageChanged(MetadataImage before, MetadataImage after) {
+    public void imageChanged(ImageDiff diff) {
+      MetadataImage before = diff.before();
+      MetadataImage after = diff.after();
       if (world.invariants().hasEnded()) {
         return;
       }

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.metadata.core.placement;
 
+import com.google.common.collect.Lists;
 import dev.almadia.broker.metadata.core.BrokerImage;
 import dev.almadia.broker.metadata.core.MetadataImage;
 import dev.almadia.broker.metadata.core.MetadataImage.PartitionOfTopic;
+import dev.almadia.broker.metadata.core.PartitionImage;
+import dev.almadia.broker.metadata.core.TopicImage;
+import dev.almadia.raft.core.config.ReplicaId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -23,7 +27,11 @@ final class BrokerLoads {
   final Counts all;
   final long[] bytes;
   final int[][] follows;
+  private final MetadataImage image;
+
+  /** By id: the topics that the plan has asked for. A new topic's plan asks for none. */
   private final Map<Long, Counts> topics = new HashMap<>();
+
   private final Map<Long, Long> sizes;
 
   /** Replicas and preferred leaderships by broker, of one topic or of all. */
@@ -35,6 +43,11 @@ final class BrokerLoads {
       holds = new int[brokers];
       leads = new int[brokers];
     }
+
+    private void add(int broker, boolean isLeader, int sign) {
+      holds[broker] += sign;
+      leads[broker] += isLeader ? sign : 0;
+    }
   }
 
   /** A partition adds this load to each broker that has one of its replicas. */
@@ -42,6 +55,7 @@ final class BrokerLoads {
 
   /** Loads of all brokers of the image by their targets; {@code sizes} has bytes by Raft group. */
   BrokerLoads(MetadataImage image, Map<Long, Long> sizes) {
+    this.image = image;
     this.sizes = sizes;
     ids = image.brokers().keySet().stream().mapToInt(Integer::intValue).toArray();
     zones = new int[ids.length];
@@ -58,14 +72,25 @@ final class BrokerLoads {
     bytes = new long[ids.length];
     follows = new int[ids.length][ids.length];
     for (PartitionOfTopic placed : image.partitionsByRaftGroup().values()) {
-      count(loadOf(placed), placed.partition().replicas(), 1);
+      PartitionImage partition = placed.partition();
+      countInAll(sizeOf(partition), Lists.transform(partition.target(), ReplicaId::broker), 1);
     }
   }
 
   Load loadOf(PartitionOfTopic placed) {
     return new Load(
-        topics.computeIfAbsent(placed.topic().topicId(), id -> new Counts(ids.length)),
-        sizes.getOrDefault(placed.partition().raftGroupId(), 0L));
+        topics.computeIfAbsent(placed.topic().topicId(), _ -> countsOf(placed.topic())),
+        sizeOf(placed.partition()));
+  }
+
+  private long sizeOf(PartitionImage partition) {
+    return sizes.isEmpty() ? 0 : sizes.getOrDefault(partition.raftGroupId(), 0L);
+  }
+
+  private Counts countsOf(TopicImage topic) {
+    Counts counts = new Counts(ids.length);
+    image.newest(topic).partitions().forEach(one -> countInTopic(counts, one.replicas(), 1));
+    return counts;
   }
 
   /** Place of a broker, below 0 if it is not known. */
@@ -87,19 +112,29 @@ final class BrokerLoads {
    * @param sign 1 to add it, -1 to take it away
    */
   void count(Load load, List<Integer> replicas, int sign) {
-    int leader = replicas.isEmpty() ? -1 : indexOf(replicas.get(0));
+    countInTopic(load.topic(), replicas, sign);
+    countInAll(load.bytes(), replicas, sign);
+  }
+
+  private void countInTopic(Counts topic, List<Integer> replicas, int sign) {
     for (int i = 0; i < replicas.size(); i++) {
       int broker = indexOf(replicas.get(i));
+      if (broker >= 0) {
+        topic.add(broker, i == 0, sign);
+      }
+    }
+  }
+
+  private void countInAll(long size, List<Integer> replicas, int sign) {
+    int leader = replicas.isEmpty() ? -1 : indexOf(replicas.get(0));
+    for (int i = 0; i < replicas.size(); i++) {
+      int broker = i == 0 ? leader : indexOf(replicas.get(i));
       if (broker < 0) {
         continue;
       }
-      all.holds[broker] += sign;
-      load.topic().holds[broker] += sign;
-      bytes[broker] += sign * load.bytes();
-      if (i == 0) {
-        all.leads[broker] += sign;
-        load.topic().leads[broker] += sign;
-      } else if (leader >= 0) {
+      all.add(broker, i == 0, sign);
+      bytes[broker] += sign * size;
+      if (i > 0 && leader >= 0) {
         follows[leader][broker] += sign;
       }
     }
