@@ -7,6 +7,7 @@ import de.siegmar.fastcsv.writer.LineDelimiter;
 import de.siegmar.fastcsv.writer.QuoteStrategy;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.RecordWriter;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Record;
@@ -113,6 +114,6 @@ final class RecordCsv implements RecordOutput.Form {
   private static @Nullable String headers(Record record) {
     return record.getHeadersCount() == 0
         ? null
-        : RecordJson.headers(record).toString().replace(";", "\\u003b");
+        : RecordWriter.plain().headers(record).replace(";", "\\u003b");
   }
 }

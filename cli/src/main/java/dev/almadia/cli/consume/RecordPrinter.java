@@ -2,7 +2,6 @@
 package dev.almadia.cli.consume;
 
 import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.Console;
@@ -12,9 +11,8 @@ import dev.almadia.cli.text.Json;
 import dev.almadia.cli.text.Yaml;
 import dev.almadia.client.ReadRecord;
 import dev.almadia.codec.Searches;
-import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
-import dev.almadia.codec.text.Terminal;
+import dev.almadia.codec.text.RecordWriter;
 import dev.almadia.v1.DecodeRequest;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.DecodedRecord;
@@ -26,7 +24,6 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -76,6 +73,7 @@ final class RecordPrinter {
   private @Nullable ViewChoice valueView;
 
   private final Map<String, Integer> partitionCounts = new HashMap<>();
+  private final RecordWriter writer = RecordWriter.forTerminal();
 
   /** Refuses wrong options, before the command connects. */
   void check(boolean isSearch) {
@@ -148,12 +146,12 @@ final class RecordPrinter {
 
   /** Returns 0 if it is unknown. A record of a higher partition shows that the topic has grown. */
   private int partitionCount(TopicLookup lookup, String topic, ReadRecord read) {
-    return partitionCounts.compute(
-        topic,
-        (_, known) ->
-            known != null && (known == 0 || known > read.partition())
-                ? known
-                : lookup.partitionsOf(topic));
+    Integer known = partitionCounts.get(topic);
+    if (known == null || (known != 0 && known <= read.partition())) {
+      known = lookup.partitionsOf(topic);
+      partitionCounts.put(topic, known);
+    }
+    return known;
   }
 
   private byte[] document(
@@ -165,30 +163,23 @@ final class RecordPrinter {
     var source =
         new RecordJson.Source(
             topic, read.partition(), read.offset(), read.appendTimeMs(), read.transactionId());
-    JsonObject plain =
-        RecordJson.of(
-            source,
-            read.record(),
-            read.record().hasKey() ? partitionCount(lookup, topic, read) : 0);
-    boolean isPlain = !decoded.hasKey() && !decoded.hasValue();
-    Supplier<String> line =
-        () ->
-            isPlain
-                ? Json.compact(plain)
-                : Terminal.escapeLines(DecodedJson.line(plain, read.record(), decoded));
-    Supplier<Optional<JsonElement>> tree =
-        () ->
-            Optional.ofNullable(isPlain ? plain : RecordJson.strict(line.get()))
-                .filter(json ->
-                    isPlain || StandardCharsets.UTF_8.newEncoder().canEncode(json.toString()));
+    int partitions = read.record().hasKey() ? partitionCount(lookup, topic, read) : 0;
+    writer.begin(source, read.record(), partitions, decoded);
+    if (form == GlobalOptions.Format.jsonl) {
+      return writer.end("\n");
+    }
+    String line = writer.endAsText();
     // A document that is too deep for a tree stays one line, which is YAML too.
     // So does one with half a surrogate pair, whose escape a tree would lose.
+    Optional<JsonElement> tree =
+        Optional.ofNullable(RecordJson.strict(line))
+            .filter(json ->
+                !(decoded.hasKey() || decoded.hasValue())
+                    || StandardCharsets.UTF_8.newEncoder().canEncode(json.toString()));
     String text =
-        switch (form) {
-          case json -> tree.get().map(Json::pretty).orElseGet(line) + "\n";
-          case yaml -> "---\n" + tree.get().map(Yaml::of).orElseGet(() -> line.get() + "\n");
-          default -> line.get() + "\n";
-        };
+        form == GlobalOptions.Format.json
+            ? tree.map(Json::pretty).orElse(line) + "\n"
+            : "---\n" + tree.map(Yaml::of).orElse(line + "\n");
     return text.getBytes(StandardCharsets.UTF_8);
   }
 

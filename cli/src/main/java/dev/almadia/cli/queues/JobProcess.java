@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.queues;
 
-import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
-import dev.almadia.cli.text.Json;
 import dev.almadia.client.Job;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.RecordWriter;
 import dev.almadia.v1.DecodedData;
 import dev.almadia.v1.Record;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -51,18 +50,14 @@ final class JobProcess {
 
   private static Map<String, String> variables(String group, Job job, DecodedData decoded) {
     Record record = job.record();
-    JsonObject json =
-        RecordJson.of(
-            new RecordJson.Source(
-                job.topic(), job.partition(), job.offset(), job.timestampMs(), ""),
-            record.toBuilder().clearValue().build());
     Map<String, String> variables = new TreeMap<>();
     variables.put("GROUP", group);
-    for (String field : List.of("topic", "partition", "offset", "timestamp")) {
-      variables.put(field.toUpperCase(Locale.ROOT), json.get(field).getAsString());
-    }
+    variables.put("TOPIC", job.topic());
+    variables.put("PARTITION", String.valueOf(job.partition()));
+    variables.put("OFFSET", String.valueOf(job.offset()));
+    variables.put("TIMESTAMP", Instant.ofEpochMilli(job.timestampMs()).toString());
     variables.put("DELIVERY", String.valueOf(job.deliveryCount()));
-    variables.put("HEADERS", json.has("headers") ? Json.compact(json.get("headers")) : "[]");
+    variables.put("HEADERS", RecordWriter.forTerminal().headers(record));
     if (record.hasKey()) {
       putBytes(variables, "KEY", record.getKey());
     }

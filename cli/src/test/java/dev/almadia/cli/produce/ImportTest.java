@@ -13,6 +13,8 @@ import dev.almadia.cli.common.ExitCode;
 import dev.almadia.cli.testing.Cli;
 import dev.almadia.cli.testing.RealCluster;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.RecordWriter;
+import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
@@ -289,7 +291,7 @@ class ImportTest {
     for (int i = 0; i < 2_000; i++) {
       int partition = random.nextInt(offsets.length);
       RecordJson.Source source = new RecordJson.Source("", partition, offsets[partition]++, 0, "");
-      lines.add(RecordJson.of(source, recordOf(random)).toString());
+      lines.add(RecordWriter.plain().begin(source, recordOf(random), 0, DecodedRecord.getDefaultInstance()).endAsText());
     }
     run("topics create original --partitions 3").succeeds();
     run("topics create copy --partitions 3").succeeds();

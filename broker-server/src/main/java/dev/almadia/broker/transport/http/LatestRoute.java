@@ -3,9 +3,9 @@ package dev.almadia.broker.transport.http;
 
 import com.google.protobuf.ByteString;
 import dev.almadia.broker.core.BrokerError;
-import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.Documents;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.RecordWriter;
 import dev.almadia.v1.ConsumerServiceGrpc;
 import dev.almadia.v1.ErrorReason;
 import dev.almadia.v1.GetLatestRequest;
@@ -107,7 +107,7 @@ final class LatestRoute {
         decoded ->
             exchange.respondJson(
                 HttpResponseStatus.OK,
-                DecodedJson.line(RecordJson.of(source, record), record, decoded.get(0))),
+                RecordWriter.plain().begin(source, record, 0, decoded.get(0)).endAsText()),
         exchange::fail);
   }
 }

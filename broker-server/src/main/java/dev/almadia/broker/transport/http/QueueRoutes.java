@@ -5,8 +5,8 @@ import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.almadia.broker.transport.grpc.Statuses;
-import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.RecordWriter;
 import dev.almadia.v1.DecodedRecord;
 import dev.almadia.v1.LeasedRecord;
 import dev.almadia.v1.QueueEmptyReason;
@@ -175,16 +175,13 @@ final class QueueRoutes {
     var source =
         new RecordJson.Source(
             topic, leased.getPartition(), leased.getOffset(), leased.getAppendTimeMs(), "");
-    JsonObject json = RecordJson.of(source, leased.getRecord());
-    json.addProperty("lease", leased.getLease());
-    json.addProperty("deliveryCount", leased.getDeliveryCount());
-    if (leased.getLastDelivery()) {
-      json.addProperty("lastDelivery", true);
-    }
-    if (leased.getIsolated()) {
-      json.addProperty("isolated", true);
-    }
-    return DecodedJson.line(json, leased.getRecord(), decoded);
+    return RecordWriter.plain()
+        .begin(source, leased.getRecord(), 0, decoded)
+        .add("lease", leased.getLease())
+        .add("deliveryCount", leased.getDeliveryCount())
+        .flag("lastDelivery", leased.getLastDelivery())
+        .flag("isolated", leased.getIsolated())
+        .endAsText();
   }
 
   /**

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.WireFormat;
-import dev.almadia.codec.text.DecodedJson;
 import dev.almadia.codec.text.RecordJson;
+import dev.almadia.codec.text.RecordWriter;
 import dev.almadia.internal.v1.OpaqueStoredBatch;
 import dev.almadia.internal.v1.OpaqueSubscribeResponse;
 import dev.almadia.internal.v1.OpaqueSubscribedRecords;
@@ -43,6 +43,7 @@ final class RecordEncoder implements ResponseStream.Encoder {
   private final StreamFormat format;
   private final Cursor cursor;
   private final RecordDecoding decoding;
+  private final RecordWriter writer = RecordWriter.plain();
   private long recordsLeft;
   private String reportedId = "";
 
@@ -163,10 +164,8 @@ final class RecordEncoder implements ResponseStream.Encoder {
       cursor.move(partition, read.source().offset() + 1);
       DecodedRecord result =
           decoded.isEmpty() ? DecodedRecord.getDefaultInstance() : decoded.remove();
-      return format.message(
-          DecodedJson.line(
-              RecordJson.of(read.source(), read.record(), partitions), read.record(), result),
-          cursor::toString);
+      return format.record(
+          writer.begin(read.source(), read.record(), partitions, result), cursor::toString);
     }
 
     private @Nullable Read read() {

@@ -3,6 +3,8 @@ package dev.almadia.broker.transport.http;
 
 import com.google.gson.JsonObject;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.almadia.codec.text.RecordWriter;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
 
@@ -58,6 +60,13 @@ enum StreamFormat {
    */
   ByteString message(String json, Supplier<String> id) {
     return text(0, this == EVENTS ? idLine(id.get()) : "", json);
+  }
+
+  /** Ends the line that the writer has begun, and frames it as {@link #message} does. */
+  ByteString record(RecordWriter line, Supplier<String> id) {
+    return this == LINES
+        ? UnsafeByteOperations.unsafeWrap(line.end("\n"))
+        : message(line.endAsText(), id);
   }
 
   /** Moves a browser's resume position without an event. */
