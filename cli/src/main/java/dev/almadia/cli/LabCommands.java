@@ -5,6 +5,7 @@ import dev.almadia.cli.common.CliException;
 import dev.almadia.cli.common.ExitCode;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -18,18 +19,18 @@ import picocli.CommandLine.Model.CommandSpec;
 final class LabCommands {
   private LabCommands() {}
 
-  static void addTo(CommandLine root) {
+  static void addTo(CommandLine root, Function<Class<?>, CommandLine> build) {
     CommandLine bench = Objects.requireNonNull(root.getSubcommands().get("bench"));
-    add(bench, "steady", "dev.almadia.lab.verify.BenchSteadyCommand");
-    add(root, "verify", "dev.almadia.lab.verify.VerifyCommand");
-    add(root, "chaos", "dev.almadia.lab.chaos.ChaosCommand");
-    add(root, "simulate", "dev.almadia.lab.simulate.SimulateCommand");
+    add(bench, "steady", "dev.almadia.lab.verify.BenchSteadyCommand", build);
+    add(root, "verify", "dev.almadia.lab.verify.VerifyCommand", build);
+    add(root, "chaos", "dev.almadia.lab.chaos.ChaosCommand", build);
+    add(root, "simulate", "dev.almadia.lab.simulate.SimulateCommand", build);
   }
 
-  private static void add(CommandLine parent, String name, String className) {
+  private static void add(CommandLine parent, String name, String className, Function<Class<?>, CommandLine> build) {
     try {
       parent.addSubcommand(
-          name, Class.forName(className, false, LabCommands.class.getClassLoader()));
+          name, build.apply(Class.forName(className, false, LabCommands.class.getClassLoader())));
     } catch (ClassNotFoundException | NoClassDefFoundError e) {
       parent.addSubcommand(
           name, notInstalled(parent.getCommandSpec().qualifiedName() + " " + name));

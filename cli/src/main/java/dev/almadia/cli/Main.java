@@ -10,6 +10,8 @@ import dev.almadia.cli.help.Candidates;
 import dev.almadia.cli.help.HelpLayout;
 import dev.almadia.cli.server.LogStream;
 import dev.almadia.client.AlmadiaException;
+import io.netty.util.internal.logging.InternalLoggerFactory;
+import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.logging.LogManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.helpers.NOP_FallbackServiceProvider;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -47,11 +50,15 @@ public final class Main {
 
   /** Runs the command and ends the process with its exit code. */
   public static void main(String[] args) {
-    rememberNamesBriefly();
-    quietLogs(args);
+    prepareProcess(args);
     int exitCode = run(Console.ofProcess(), args);
     // Not System.exit on success of a server: its threads are gone by then, or it was stopped.
     System.exit(exitCode);
+  }
+
+  static void prepareProcess(String[] args) {
+    rememberNamesBriefly();
+    quietLogs(args);
   }
 
   /**
@@ -75,11 +82,23 @@ public final class Main {
       LogManager.getLogManager().reset();
     }
     // The demo has its own, and says so itself.
-    if (!command.equals("demo") && System.getProperty(LOG_CONFIGURATION) == null) {
-      String watched = StandardStreams.isTerminal(2) ? "terminal" : "server";
-      String name = command.equals("server") ? watched : "cli";
-      System.setProperty(LOG_CONFIGURATION, "classpath:almadia-" + name + "-log4j2.xml");
+    if (command.equals("demo") || System.getProperty(LOG_CONFIGURATION) != null) {
+      return;
     }
+    String watched = StandardStreams.isTerminal(2) ? "terminal" : "server";
+    String name = command.equals("server") ? watched : "cli";
+    System.setProperty(LOG_CONFIGURATION, "classpath:almadia-" + name + "-log4j2.xml");
+    if (name.equals("cli")) {
+      bypassLog4j();
+    }
+  }
+
+  /** Log4j would load 600 classes only to drop every message. */
+  private static void bypassLog4j() {
+    System.setProperty("slf4j.provider", NOP_FallbackServiceProvider.class.getName());
+    System.setProperty("slf4j.internal.verbosity", "WARN");
+    // Netty turns to Log4j if SLF4J drops messages.
+    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
   }
 
   /** Runs the command in this process; for tests. */
@@ -118,7 +137,7 @@ public final class Main {
   private static Invocation invocation(
       Console console, CommandLine.IFactory factory, List<String> typed) {
     CommandWords words = new CommandWords(console, typed);
-    CommandLine root = commandLine(console, factory, words.first());
+    CommandLine root = commandLine(console, factory, words.first(), typed);
     // "-k @home" is a key and not a file of arguments, which only a broker's command line needs.
     root.setExpandAtFiles(words.first().matches("server|@.*"));
     String[] ordered = words.ordered(root).toArray(String[]::new);
@@ -141,13 +160,13 @@ public final class Main {
 
   /** The whole command with its tree. */
   public static CommandLine commandLine(Console console) {
-    return commandLine(console, new CommandFactory(console), "");
+    return commandLine(console, new CommandFactory(console), "", List.of());
   }
 
   private static CommandLine commandLine(
-      Console console, CommandLine.IFactory factory, String first) {
+      Console console, CommandLine.IFactory factory, String first, List<String> typed) {
     Main main = new Main(console);
-    CommandLine commandLine = RootCommand.tree(factory, first);
+    CommandLine commandLine = RootCommand.tree(factory, first, typed);
     commandLine
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8))

@@ -35,8 +35,11 @@ import dev.almadia.cli.server.ServerCommand;
 import dev.almadia.cli.topics.TopicsCommand;
 import dev.almadia.cli.transactions.TransactionsCommand;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** The root of the command tree. */
@@ -90,6 +93,8 @@ final class RootCommand {
           TopCommand.class,
           DoctorCommand.class);
 
+  private static final List<String> ABOUT_ROOT = List.of("-h", "--help", "help", "-V", "--version");
+
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
@@ -106,21 +111,46 @@ final class RootCommand {
    * Builds the part of the tree that a command line needs. Inspecting all commands would slow every
    * start.
    *
-   * @param first the first argument; the whole tree is built unless it names an everyday command
+   * @param first the word that should name a command; the whole tree is built unless it names an
+   *     everyday command, or the line only asks for the root's help or version
+   * @param typed the whole command line
    */
-  static CommandLine tree(CommandLine.IFactory factory, String first) {
+  static CommandLine tree(CommandLine.IFactory factory, String first, List<String> typed) {
     CommandLine root = new CommandLine(RootCommand.class, factory);
-    for (Class<?> command : EVERYDAY) {
+    Optional<Class<?>> everyday = named(EVERYDAY, first);
+    if (everyday.isPresent()) {
+      Class<?> command = everyday.get();
+      String second = typed.size() > 1 && typed.getFirst().equals(first) ? typed.get(1) : "";
+      return named(List.of(command.getAnnotation(Command.class).subcommands()), second)
+          .map(below -> root.addSubcommand(summary(command, factory).addSubcommand(below)))
+          .orElseGet(() -> root.addSubcommand(command));
+    }
+    boolean isAboutRoot = typed.size() == 1 && ABOUT_ROOT.contains(typed.getFirst());
+    Function<Class<?>, CommandLine> build =
+        command -> isAboutRoot ? summary(command, factory) : new CommandLine(command, factory);
+    EVERYDAY.forEach(command -> root.addSubcommand(build.apply(command)));
+    root.addSubcommand(build.apply(BenchCommand.class));
+    LabCommands.addTo(root, build);
+    List.of(ExplainCommand.class, CompletionCommand.class, VersionCommand.class)
+        .forEach(command -> root.addSubcommand(build.apply(command)));
+    return root;
+  }
+
+  private static Optional<Class<?>> named(List<Class<?>> commands, String word) {
+    for (Class<?> command : commands) {
       Command named = command.getAnnotation(Command.class);
-      if (named.name().equals(first) || List.of(named.aliases()).contains(first)) {
-        return root.addSubcommand(command);
+      if (named.name().equals(word) || List.of(named.aliases()).contains(word)) {
+        return Optional.of(command);
       }
     }
-    EVERYDAY.forEach(root::addSubcommand);
-    root.addSubcommand(BenchCommand.class);
-    LabCommands.addTo(root);
-    List.of(ExplainCommand.class, CompletionCommand.class, VersionCommand.class)
-        .forEach(root::addSubcommand);
-    return root;
+    return Optional.empty();
+  }
+
+  /** Returns a command's names and description, without its options and the commands below it. */
+  private static CommandLine summary(Class<?> command, CommandLine.IFactory factory) {
+    Command named = command.getAnnotation(Command.class);
+    CommandSpec spec = CommandSpec.create().name(named.name()).aliases(named.aliases());
+    spec.usageMessage().description(named.description());
+    return new CommandLine(spec, factory);
   }
 }

@@ -85,7 +85,7 @@ class AdminHabitsTest {
   @Test
   void nothingBehindTwoHyphensIsRewritten() {
     Console console = Console.ofProcess();
-    CommandLine root = RootCommand.tree(new CommandFactory(console), "queues");
+    CommandLine root = RootCommand.tree(new CommandFactory(console), "queues", List.of());
     String tail = " -- help --topic t --brokers b -y --";
     List<String> typed = List.of(("--brokers h queues work help t" + tail).split(" "));
     String[] ordered = new CommandWords(console, typed).ordered(root).toArray(String[]::new);
