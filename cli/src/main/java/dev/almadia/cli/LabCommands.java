@@ -27,7 +27,8 @@ final class LabCommands {
     add(root, "simulate", "dev.almadia.lab.simulate.SimulateCommand", build);
   }
 
-  private static void add(CommandLine parent, String name, String className, Function<Class<?>, CommandLine> build) {
+  private static void add(
+      CommandLine parent, String name, String className, Function<Class<?>, CommandLine> build) {
     try {
       parent.addSubcommand(
           name, build.apply(Class.forName(className, false, LabCommands.class.getClassLoader())));

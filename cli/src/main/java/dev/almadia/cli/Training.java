@@ -11,6 +11,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ final class Training {
   static void main(String[] args) throws IOException {
     Main.prepareProcess(args);
     Server server =
-        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
             .addService(new OneTopic())
             .build()
             .start();
@@ -41,7 +42,13 @@ final class Training {
       Map<String, String> environment = Map.of("XDG_CONFIG_HOME", empty.toString());
       Console console =
           new Console(
-              InputStream.nullInputStream(), process.out(), process.err(), environment, false, false, false);
+              InputStream.nullInputStream(),
+              process.out(),
+              process.err(),
+              environment,
+              false,
+              false,
+              false);
       int _ = Main.run(console, "--help");
       int _ = Main.run(console, "--version");
       for (String call : CALLS) {

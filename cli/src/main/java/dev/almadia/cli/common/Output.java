@@ -31,7 +31,12 @@ public final class Output {
   }
 
   public void one(Message message, Table table) {
-    tree(Json.of(message), table);
+    if (format == GlobalOptions.Format.table) {
+      // A table needs no JSON, whose printer starts slowly.
+      print(table.render(console.columns()));
+    } else {
+      tree(Json.of(message), table);
+    }
   }
 
   /** Prints a JSON tree that is not an API message. */

@@ -291,7 +291,10 @@ class ImportTest {
     for (int i = 0; i < 2_000; i++) {
       int partition = random.nextInt(offsets.length);
       RecordJson.Source source = new RecordJson.Source("", partition, offsets[partition]++, 0, "");
-      lines.add(RecordWriter.plain().begin(source, recordOf(random), 0, DecodedRecord.getDefaultInstance()).endAsText());
+      lines.add(
+          RecordWriter.plain()
+              .begin(source, recordOf(random), 0, DecodedRecord.getDefaultInstance())
+              .endAsText());
     }
     run("topics create original --partitions 3").succeeds();
     run("topics create copy --partitions 3").succeeds();

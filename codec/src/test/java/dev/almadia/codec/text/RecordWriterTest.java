@@ -54,7 +54,8 @@ class RecordWriterTest {
             .build();
     RecordWriter writer = RecordWriter.plain();
 
-    assertThat(writer.begin(source, record, 0, decoded).flag("a", true).flag("b", false).endAsText())
+    assertThat(
+            writer.begin(source, record, 0, decoded).flag("a", true).flag("b", false).endAsText())
         .endsWith(
             """
             Z","key":[ 1],"keySchemaId":7,"keyMessageName":"M","storedKey":"aw==",\
