@@ -21,12 +21,20 @@ export interface TransactionOptions {
   compression?: Compression;
 }
 
+interface Unstaged {
+  topic: string;
+  partition: number | undefined;
+  record: pb.Record;
+}
+
 /** Stages the records of one transaction in batches, and keeps the receipts. */
 export class Staging {
   readonly receipts: Buffer[] = [];
   recordCount = 0n;
   private begun?: Promise<pb.BeginTransactionResponse>;
-  private targets = new Map<string, { partition: number | undefined; records: pb.Record[] }>();
+  private unstaged: Unstaged[] = [];
+  /** By topic: whether its unstaged records name their partitions. */
+  private readonly namesPartitions = new Map<string, boolean>();
   private bytes = 0;
   private flushes = 0;
   /** Flushes run one after the other. After one has failed, all later ones fail. */
@@ -49,15 +57,15 @@ export class Staging {
     const [record, { partition }] = [messageOf(value, options, dueTime), options];
     const { rules } = this.connection;
     rules.note(topic, record);
-    // A topic has one open batch, so its records keep their order whether or not they name partitions.
-    const isDue = this.bytes >= 4 * BATCH_BYTES || (this.targets.get(topic) ?? { partition }).partition !== partition;
+    // The broker may route a record to any partition, so it keeps its order with named ones only if a flush lies between them.
+    const isNamed = partition !== undefined;
+    const isDue = this.bytes >= 4 * BATCH_BYTES || this.namesPartitions.get(topic) === !isNamed;
     const flushed = isDue && this.flush();
     // The record has its place at once, so a refusal fails the transaction.
     const callTime = dueTime === undefined ? 0 : performance.now();
     if (dueTime !== undefined) this.flushed = this.flushed.then(() => rules.checkDueTime(topic, dueTime, callTime));
-    const target = this.targets.get(topic) ?? { partition, records: [] };
-    this.targets.set(topic, target);
-    target.records.push(record);
+    this.unstaged.push({ topic, partition, record });
+    this.namesPartitions.set(topic, isNamed);
     this.bytes += sizeOf(record);
     this.recordCount++;
     await (dueTime === undefined ? flushed : Promise.all([flushed, this.flushed]));
@@ -66,28 +74,29 @@ export class Staging {
   /** Returns a function that removes the records added from now on. It returns false if some are staged already. */
   mark(): () => boolean {
     const { flushes, bytes, recordCount } = this;
-    const counts = Array.from(this.targets.values(), ({ records }) => records.length);
+    const { length } = this.unstaged;
     return () => {
       if (this.flushes !== flushes) return false;
-      [this.bytes, this.recordCount] = [bytes, recordCount];
-      for (const [at, [topic, { records }]] of [...this.targets].entries()) {
-        if (at < counts.length) records.length = counts[at];
-        else this.targets.delete(topic);
-      }
+      [this.unstaged.length, this.bytes, this.recordCount] = [length, bytes, recordCount];
       return true;
     };
   }
 
   /** Returns the handle. */
   async flush(deadline = this.connection.deadline()): Promise<Buffer> {
-    const { targets } = this;
-    this.targets = new Map();
+    const topics = Map.groupBy(this.unstaged, ({ topic }) => topic);
+    this.unstaged = [];
+    this.namesPartitions.clear();
     this.bytes = 0;
     this.flushes++;
     this.flushed = this.flushed.then(async () => {
       const { transaction } = await this.begin(deadline);
-      for (const [topic, { partition, records }] of targets)
-        await this.stage(pb.ProduceRequest.create({ topic, partition, transaction }), records, deadline);
+      for (const [topic, unstaged] of topics) {
+        for (const [partition, batch] of Map.groupBy(unstaged, (each) => each.partition)) {
+          const records = batch.map(({ record }) => record);
+          await this.stage(pb.ProduceRequest.create({ topic, partition, transaction }), records, deadline);
+        }
+      }
     });
     await this.flushed;
     return (await this.begin()).transaction;

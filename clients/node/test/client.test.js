@@ -153,6 +153,31 @@ test('a transaction is cut into batches that the topic takes', async () => {
   assert.deepEqual(await numbers('staged'), range(3000));
 });
 
+test('a transaction stages one batch for each named partition', async () => {
+  await client.createTopic('named', { partitions: 3 });
+  const { receipts } = await client.transaction(async (transaction) => {
+    for (const number of range(30)) {
+      await transaction.send('named', String(number), { partition: number % 3 });
+      await transaction.send('routed', String(number), { key: 'k' });
+    }
+    return transaction.staging;
+  });
+  assert.equal(receipts.length, 4);
+  assert.deepEqual(
+    (await all('named')).sort((a, b) => a.partition - b.partition).map(({ value }) => Number(value)),
+    range(30).sort((a, b) => (a % 3) - (b % 3)),
+  );
+});
+
+test('named and routed records of a transaction keep their order', async () => {
+  await client.createTopic('mixed', { partitions: 1 });
+  await client.transaction(async (transaction) => {
+    for (const [number, partition] of [0, undefined, 0, 0, undefined, undefined, 0].entries())
+      await transaction.send('mixed', String(number), { key: 'k', partition });
+  });
+  assert.deepEqual(await numbers('mixed'), range(7));
+});
+
 test('a fenced instance stays fenced', async () => {
   const options = { producerId: 'import' };
   await client.transaction((transaction) => Object.assign(transaction, { note: '1' }), options);

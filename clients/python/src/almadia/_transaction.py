@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records that count together, or not at all."""
 
+import collections
 import contextlib
 import datetime
 from concurrent.futures import Future
@@ -21,6 +22,9 @@ from .v1.queue_service_pb2 import SETTLE_ACTION_ACCEPT
 # These answers to a commit hold for its earlier attempts too.
 FINAL = ("TRANSACTION_EXPIRED", "TRANSACTION_FENCED", "TOPIC_NOT_FOUND")
 
+Destination = tuple[str, int | None]
+"""A topic, and the partition that the program has named."""
+
 
 class Staging:
     """Stages the records of one transaction in batches, and keeps the receipts."""
@@ -28,7 +32,9 @@ class Staging:
     def __init__(self, connection: Connection, begin: pb.BeginTransactionRequest, compression: Compression) -> None:
         self._connection, self._begin, self._compression = connection, begin, check_compression(compression)
         self._begun: pb.BeginTransactionResponse | None = None
-        self._target: dict[str, tuple[int | None, list[bytes]]] = {}
+        self._unstaged: list[tuple[Destination, bytes]] = []
+        self._names_partitions: dict[str, bool] = {}
+        """By topic: whether its unstaged records name their partitions."""
         self._bytes = self.record_count = self._flushes = 0
         self._last_flush: Future[None] | None = None
         self.receipts: list[bytes] = []
@@ -39,11 +45,13 @@ class Staging:
         return self._begun
 
     def add(self, topic: str, partition: int | None, record: bytes) -> Steps[None]:
-        # A topic has one open batch, so its records keep their order whether or not they name partitions.
-        is_due = self._bytes >= 4 * BATCH_BYTES or self._target.get(topic, (partition,))[0] != partition
+        # The broker may route a record to any partition, so it keeps its order with named ones only if a flush lies between them.
+        is_named = partition is not None
+        is_due = self._bytes >= 4 * BATCH_BYTES or self._names_partitions.get(topic, is_named) != is_named
         flushing = self.flush() if is_due else None
         # The record has its place before any wait, because other tasks may add records meanwhile.
-        self._target.setdefault(topic, (partition, []))[1].append(record)
+        self._unstaged.append(((topic, partition), record))
+        self._names_partitions[topic] = is_named
         self._bytes += len(record)
         self.record_count += 1
         if flushing:
@@ -51,29 +59,32 @@ class Staging:
 
     def mark(self) -> Callable[[], bool]:
         """Returns a function that removes the records added from now on. It returns False if some are staged already."""
-        state, counts = (self._flushes, self._bytes, self.record_count), {topic: len(each[1]) for topic, each in self._target.items()}
+        state = self._flushes, len(self._unstaged), self._bytes, self.record_count
 
         def undo() -> bool:
             if self._flushes != state[0]:
                 return False
-            _, self._bytes, self.record_count = state
-            self._target = {topic: (self._target[topic][0], self._target[topic][1][:count]) for topic, count in counts.items()}
+            _, count, self._bytes, self.record_count = state
+            del self._unstaged[count:]
             return True
         return undo
 
     def flush(self) -> Steps[bytes]:
         """Returns the handle. Records of an interrupted flush lack their receipts, and record_count then fails the commit."""
-        targets, self._target, self._bytes, self._flushes = self._target, {}, 0, self._flushes + 1
-        return self._stage_in_turn(targets)
+        batches: dict[Destination, list[bytes]] = collections.defaultdict(list)
+        for destination, record in self._unstaged:
+            batches[destination].append(record)
+        self._unstaged, self._names_partitions, self._bytes, self._flushes = [], {}, 0, self._flushes + 1
+        return self._stage_in_turn(batches)
 
-    def _stage_in_turn(self, targets: dict[str, tuple[int | None, list[bytes]]]) -> Steps[bytes]:
+    def _stage_in_turn(self, batches: dict[Destination, list[bytes]]) -> Steps[bytes]:
         earlier, ended = self._last_flush, Future[None]()
         self._last_flush = ended
         try:
             if earlier and not earlier.done():
                 yield Wait(earlier)
             handle = (yield from self.begin()).transaction
-            for topic, (partition, records) in targets.items():
+            for (topic, partition), records in batches.items():
                 yield from self._stage(ProduceRequest(topic=topic, partition=partition, transaction=handle), records)
             return handle
         finally:
