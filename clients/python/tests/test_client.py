@@ -44,6 +44,16 @@ def test_records_of_any_length_are_serialized_as_protobuf_would():
         assert records.RecordSet.FromString(serialize(value, key, (), 5, None)) == expected
 
 
+def test_headers_are_serialized_as_protobuf_would_without_a_message_object(monkeypatch):
+    monkeypatch.setattr("almadia._records.pb", None)
+    for name, data in itertools.product(["", "ü", b"bytes", "n" * 128], [None, *map(bytes, (0, 1, 122, 127, 128, 16_384))]):
+        headers = [{"key": name, "value": data, "value_is_null": data is None}, {"key": "text", "value": "ü".encode()}]
+        expected = records.RecordSet(records=[{"key": b"k", "value": b"v", "headers": headers}])
+        assert records.RecordSet.FromString(serialize(b"v", b"k", {name: data, "text": "ü"}, 0, None)) == expected
+    with pytest.raises(ValueError):
+        serialize(b"v", None, {b"\xff": b""}, 0, None)
+
+
 def test_a_record_that_is_too_large_is_refused_alone(client):
     client.create_topic("t", config={"max_batch_bytes": 2048})
     with client.producer() as producer:
@@ -151,6 +161,26 @@ def test_results_of_a_failed_record_are_never_committed(client):
             if record.value == b"9":
                 consumer.stop()
     assert numbers(client.reader("out", until_end=True)) == list(range(10))
+
+
+def test_a_transaction_stages_one_batch_for_each_named_partition(client):
+    for topic in "a", "b":
+        client.create_topic(topic, 3)
+    with client.transaction() as transaction:
+        for number in range(30):
+            transaction.send("a", str(number), partition=number % 3)
+            transaction.send("b", str(number), key="k")
+    assert len(transaction._staging.receipts) == 4
+    stored = sorted(client.reader("a", until_end=True), key=lambda record: record.partition)
+    assert numbers(stored) == [*range(0, 30, 3), *range(1, 30, 3), *range(2, 30, 3)]
+
+
+def test_named_and_routed_records_of_a_transaction_keep_their_order(client):
+    client.create_topic("t", 1)
+    with client.transaction() as transaction:
+        for number, partition in enumerate([0, None, 0, 0, None, None, 0]):
+            transaction.send("t", str(number), key="k", partition=partition)
+    assert numbers(client.reader("t", until_end=True)) == list(range(7))
 
 
 def test_a_transaction_is_cut_into_batches_that_the_topic_takes(client):

@@ -16,6 +16,7 @@ Compression = Literal["none", "gzip"]
 
 DELIVER_AT = "almadia-deliver-at"
 RECORD_ID_BYTES_MAX = 128
+NULL_VALUE = pb.Header(value_is_null=True).SerializeToString()
 
 
 class TopicPartition(NamedTuple):
@@ -47,7 +48,8 @@ class Record:
 
     @property
     def headers(self) -> list[tuple[str, bytes | None]]:
-        return [(header.key, header.value or (None if header.value_is_null else b"")) for header in self._message.headers]
+        # A slice is faster to iterate than protobuf's container.
+        return [(header.key, header.value or (None if header.value_is_null else b"")) for header in self._message.headers[:]]
 
     @property
     def record_id(self) -> bytes | None:
@@ -87,25 +89,38 @@ def serialize(value: Data, key: Data, headers: Headers, timestamp_ms: int, recor
     value = value if type(value) is bytes else encode(value, "value")
     # Joined fields are a message too. This is several times faster than a message object for each record.
     fields = b"" if key is None else _prefix(1, len(key)) + key
-    if timestamp_ms or record_id or headers or due_ms is not None:
+    if headers:
+        for name, data in headers.items() if isinstance(headers, (dict, Mapping)) else headers:
+            data = data.encode() if type(data) is str else data if type(data) is bytes else encode(data, f"the header {name!r}")
+            fields += _header(name, data)
+            if name == DELIVER_AT:
+                _check_time(topic, data or b"", due_ms)
+    if due_ms is not None:
+        fields += _header(DELIVER_AT, b"%d" % due_ms)
+    if timestamp_ms or record_id:
         if (record_id := encode(record_id, "record_id")) and len(record_id) > RECORD_ID_BYTES_MAX:
             raise errors.make(f"The record_id has {len(record_id)} bytes; the limit is {RECORD_ID_BYTES_MAX}", "INVALID_ARGUMENT",
                               "RECORD_ID_TOO_LONG", outcome="NOT_APPLIED", size=str(len(record_id)), limit=str(RECORD_ID_BYTES_MAX))
-        rest = pb.Record(timestamp_ms=timestamp_ms, record_id=record_id)
-        for name, data in (headers.items() if isinstance(headers, Mapping) else headers) if headers else ():
-            if not isinstance(name, (str, bytes)):
-                raise TypeError(f"the name of a header must be str, not {type(name).__name__}")
-            data = data if type(data) is bytes else encode(data, f"the header {name!r}")
-            rest.headers.add(key=name, value=data, value_is_null=data is None)
-            if name == DELIVER_AT:
-                _check_time(topic, data or b"", due_ms)
-        if due_ms is not None:
-            rest.headers.add(key=DELIVER_AT, value=b"%d" % due_ms)
-        fields += rest.SerializeToString()
+        fields += pb.Record(timestamp_ms=timestamp_ms, record_id=record_id).SerializeToString()
     if value is None:
         return _prefix(1, len(fields)) + fields
     fields += _prefix(2, len(value))
     return _prefix(1, len(fields) + len(value)) + fields + value
+
+
+def _header(name: str | bytes, data: bytes | None) -> bytes:
+    """A header as a field of its record."""
+    if not isinstance(name, (str, bytes)):
+        raise TypeError(f"the name of a header must be str, not {type(name).__name__}")
+    return _header_start(name, None if data is None else len(data)) + (data or b"")
+
+
+@functools.lru_cache(maxsize=8192)
+def _header_start(name: str | bytes, length: int | None) -> bytes:
+    """All that precedes the value of a header. A null value has no length."""
+    key = (name if isinstance(name, str) else name.decode()).encode()
+    fields = _prefix(1, len(key)) + key + (NULL_VALUE if length is None else _prefix(2, length))
+    return _prefix(3, len(fields) + (length or 0)) + fields
 
 
 def _check_time(topic: str, header: bytes, due_ms: int | None) -> None:
