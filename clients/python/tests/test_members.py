@@ -4,6 +4,8 @@
 import asyncio
 import concurrent.futures
 import contextlib
+import itertools
+import math
 import queue
 import sys
 import threading
@@ -203,6 +205,8 @@ class Scripted(stubs.ConsumerServiceServicer):
         yield from self.messages
         for request in requests:
             self.requests.put(request)
+            for each in request.commit.offsets:
+                yield pb.ConsumeResponse(committed={"results": [{"partition_session_id": 1, "committed_offset": each.next_offset}]})
             if request.HasField("leave"):
                 return
 
@@ -221,6 +225,48 @@ def test_a_consumer_waits_for_its_first_broker_beyond_the_timeout_and_names_its_
         with almadia.Client(address, timeout=0.2) as client, client.consumer("g", "t", stall_limit=1.5) as consumer:
             assert next(consumer).offset == 0
     assert broker.wait_for(lambda request: request.HasField("open")).open.stall_limit_ms == 1500 and "keeps trying" in caplog.text
+
+
+@pytest.mark.parametrize("style", ["loop", "batches", "run"])
+@pytest.mark.parametrize("cause", ["clock", "close"])
+def test_a_waiting_consumer_commits_only_by_the_clock_and_at_its_close(monkeypatch, style, cause):
+    def consume():
+        with consumer:
+            if style == "run":
+                consumer.run(taken.put)
+            else:
+                for each in consumer if style == "loop" else consumer.batches(1):
+                    taken.put(each)
+
+    monkeypatch.setattr("almadia._membership.COMMIT_SECONDS", math.inf)
+    with serving(stubs.add_ConsumerServiceServicer_to_server, broker := Scripted(RECORD)) as address:
+        with concurrent.futures.ThreadPoolExecutor(1) as thread, almadia.Client(address) as client:
+            consumer, taken = client.consumer("g", "t", session_timeout=1), queue.SimpleQueue()
+            consuming = thread.submit(consume)
+            taken.get(timeout=HANG_SECONDS)
+            for _ in range(broker.requests.qsize() + 2):
+                assert not broker.requests.get(timeout=HANG_SECONDS).HasField("commit")
+            consumer.stop() if cause == "close" else monkeypatch.setattr("almadia._membership.COMMIT_SECONDS", 1)
+            assert broker.wait_for(lambda request: request.HasField("commit")).commit.offsets[0].next_offset == 1
+            consumer.stop()
+            consuming.result(HANG_SECONDS)
+
+
+def test_an_exactly_once_consumer_commits_before_it_waits(client, group, monkeypatch):
+    def copy():
+        for record in consumer:
+            consumer.send("out", record.value)
+
+    monkeypatch.setattr("almadia._commits.COMMIT_SECONDS", math.inf)
+    client.create_topic("out")
+    with concurrent.futures.ThreadPoolExecutor(1) as thread, client.consumer(group, "t", exactly_once=True) as consumer:
+        thread.submit(copy)
+        with client.reader("out") as results:
+            limit = threading.Timer(HANG_SECONDS, results.stop)
+            limit.start()
+            copied = list(itertools.islice(results, 20))
+            limit.cancel()
+        assert len(copied) == 20
 
 
 def test_the_heartbeat_says_stalled_while_a_handler_fails():

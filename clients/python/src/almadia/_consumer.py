@@ -282,7 +282,8 @@ class ConsumerCore(Commits):
                 return None
             member.start()
             yield from self._attend()
-            if time.monotonic() >= self._commit_time:
+            # The membership's thread commits by the clock. Only this loop can commit results, and their readers wait for that.
+            if self._exactly_once and time.monotonic() >= self._commit_time:
                 yield from self._send_commit()
             with self._lock:
                 self._raise_output_failure()
@@ -290,7 +291,8 @@ class ConsumerCore(Commits):
                     raise self._assignment.failures.popleft()
                 if not self._is_stopped and (result := advance()) is not None:
                     return result
-            yield from self._send_commit()
+            if self._exactly_once:
+                yield from self._send_commit()
             if (yield from self._has_idled_out()):
                 return None
             end_time = max(self._active_time + self._idle_timeout, self._busy_time)
@@ -305,15 +307,21 @@ class ConsumerCore(Commits):
                 self._busy_time = now + SETTLE_SECONDS
             if now < max(self._active_time + self._idle_timeout, self._busy_time):
                 return False
-            is_idle, self._busy_time = self._assignment.is_idle(), now + SETTLE_SECONDS
+            is_idle, self._busy_time = self._is_idle(), now + SETTLE_SECONDS
         if is_idle and (yield from self._is_group_settled()):
             with self._lock:
-                return self._assignment.is_idle() and not self._handlers
+                return self._is_idle() and not self._handlers
         if now < self._active_time + self._idle_timeout + self._connection.timeout:
             return False
         LOG.warning("The consumer of group %r ends by its idle_timeout, although some partitions are unavailable or wait for a member that "
                     "is away. They may have unread records", self._group)
         return True
+
+    def _is_idle(self) -> bool:
+        """Only a commit shows whether failed output brings records back. The caller holds the lock."""
+        if not self._exactly_once:
+            self._member.commit()
+        return self._assignment.is_idle()
 
     def _is_group_settled(self) -> Steps[bool]:
         """Whether no partition is on its way to this member. That of a crashed member comes after the resume window."""
@@ -366,26 +374,32 @@ class ConsumerCore(Commits):
                 owned.is_open = True
                 self._assignment.line_up(owned)
 
-    def _release(self, owned: Owned) -> Steps[None]:
+    def _release(self, *partitions: Owned) -> Steps[None]:
         """If the callback fails, the next turn of the loop does the rest."""
-        if owned.is_told and not owned.is_released:
-            with self._lock:
-                owned.is_released = True
-                del self._told[owned.source]
-                self._finished_at_revoke = {**self._finished(), owned: owned.finished}
-            try:
-                yield from self._tell(self._on_revoke, owned)
-            except AlmadiaError as error:
-                # The partitions of `run` are backing off for that failure already.
-                if not (self._member.is_serving and "failed_output" in error.metadata):
-                    raise
-            finally:
-                self._finished_at_revoke = None
+        for owned in partitions:
+            if owned.is_told and not owned.is_released:
+                yield from self._revoke(owned)
         yield from self._send_commit(self._ledger.mark if self._on_revoke else 0)
         with self._lock:
-            self._assignment.release(owned)
-            self._assignment.changes.pop(owned, None)
+            for owned in partitions:
+                self._assignment.release(owned)
+                self._assignment.changes.pop(owned, None)
         yield from self._send_commit()
+
+    def _revoke(self, owned: Owned) -> Steps[None]:
+        with self._lock:
+            owned.is_released = True
+            del self._told[owned.source]
+            if self._on_revoke:
+                self._finished_at_revoke = {**self._finished(), owned: owned.finished}
+        try:
+            yield from self._tell(self._on_revoke, owned)
+        except AlmadiaError as error:
+            # The partitions of `run` are backing off for that failure already.
+            if not (self._member.is_serving and "failed_output" in error.metadata):
+                raise
+        finally:
+            self._finished_at_revoke = None
 
     def _tell(self, listener: Listener | None, owned: Owned) -> Steps[None]:
         if listener and _must_await(result := listener(owned.source)):
@@ -419,8 +433,7 @@ class ConsumerCore(Commits):
                 # Exactly once, the results are lost with the partition, which the program must know.
                 yield from self._commit_due(timeout, rewinds, skips_lost=not self._exactly_once)
             self._is_closing = True
-            for owned in list(self._told.values()):
-                yield from self._release(owned)
+            yield from self._release(*self._told.values())
         except Exception:
             yield from self._leave()
             raise
