@@ -10,7 +10,6 @@ import random
 import re
 import threading
 import time
-from concurrent.futures import Future
 from typing import Any, Callable, Iterable, TypeVar
 
 import grpc
@@ -20,7 +19,7 @@ from . import _process, errors
 from ._addresses import CHECK_SECONDS, Addresses
 from ._ledger import Ledger
 from ._rules import Rules
-from ._steps import Steps, Wait, run
+from ._steps import Signal, Steps, Wait, run
 from ._version import GET_SERVER_INFO, VersionCheck
 from .errors import AlmadiaError
 from .v1.cluster_service_pb2 import GetServerInfoResponse
@@ -287,7 +286,7 @@ class Stream:
         self._room = threading.Semaphore(backlog) if backlog else None
         # Reentrant, because a signal handler may call wake().
         self._lock = threading.RLock()
-        self._arrival: Future[None] | None = None
+        self._arrival: Signal | None = None
         self._is_woken = False
         self.is_served = False
         """Whether the broker has answered, and the call has not ended."""
@@ -311,7 +310,7 @@ class Stream:
 
     def arrival(self, seconds: float | None) -> Wait:
         """Ends at a message, at wake(), or after that time."""
-        arrival: Future[None] = Future()
+        arrival = Signal()
         with self._lock:
             self._arrival = arrival
             if self.inbox or self._is_woken:
@@ -323,7 +322,7 @@ class Stream:
             arrival, self._arrival = self._arrival, None
             self._is_woken = arrival is None
         if arrival:
-            arrival.set_result(None)
+            arrival.set()
 
     def close(self) -> None:
         with self._lock:

@@ -3,7 +3,6 @@
 
 import asyncio
 import collections
-import concurrent.futures
 import contextlib
 import functools
 import math
@@ -94,21 +93,42 @@ async def _suspend(wait: Wait) -> None:
             timer.cancel()
 
 
+class Signal:
+    """Happens once, for one waiter. It serves each message of a stream, for which a Future costs too much."""
+
+    __slots__ = ("_is_set", "_wake")
+
+    def __init__(self) -> None:
+        self._is_set = False
+        self._wake: Callable[[Any], object] | None = None
+
+    def add_done_callback(self, fn: Callable[[Any], object]) -> None:
+        """Beside a `set` in another thread, it may be called twice."""
+        self._wake = fn
+        if self._is_set:
+            fn(self)
+
+    def set(self) -> None:
+        self._is_set = True
+        if self._wake:
+            self._wake(self)
+
+
 class Bell:
     """Wakes those who wait for a change. It has no lock, so a signal handler may ring it."""
 
     def __init__(self) -> None:
-        self._listeners: collections.deque[concurrent.futures.Future[None]] = collections.deque()
+        self._listeners: collections.deque[Signal] = collections.deque()
 
     def listen(self) -> Completion:
         """Completes at the next ring. Call it before you look at what may change."""
-        self._listeners.append(listener := concurrent.futures.Future[None]())
+        self._listeners.append(listener := Signal())
         return listener
 
     def ring(self) -> None:
         with contextlib.suppress(IndexError):  # Another thread rings too.
             for _ in range(len(self._listeners)):
-                self._listeners.popleft().set_result(None)
+                self._listeners.popleft().set()
 
 
 class Operations:
