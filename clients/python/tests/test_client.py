@@ -14,7 +14,7 @@ import pytest
 
 import almadia
 import almadia.aio
-from almadia._records import serialize
+from almadia._records import batch_of, serialize
 from almadia.v1 import group_service_pb2 as groups, producer_service_pb2 as producers, record_pb2 as records, topic_service_pb2 as topics
 
 
@@ -41,7 +41,7 @@ def test_null_empty_and_binary_come_back_as_they_were_sent(client):
 def test_records_of_any_length_are_serialized_as_protobuf_would():
     for key, value in itertools.product([None, *map(bytes, (0, 1, 120, 127, 128, 16_383, 16_384, 1 << 21))], repeat=2):
         expected = records.RecordSet(records=[records.Record(key=key, value=value, timestamp_ms=5)])
-        assert records.RecordSet.FromString(serialize(value, key, (), 5, None)) == expected
+        assert serialize(value, key, (), 5, None) == expected.SerializeToString()
 
 
 def test_headers_are_serialized_as_protobuf_would_without_a_message_object(monkeypatch):
@@ -49,9 +49,15 @@ def test_headers_are_serialized_as_protobuf_would_without_a_message_object(monke
     for name, data in itertools.product(["", "ü", b"bytes", "n" * 128], [None, *map(bytes, (0, 1, 122, 127, 128, 16_384))]):
         headers = [{"key": name, "value": data, "value_is_null": data is None}, {"key": "text", "value": "ü".encode()}]
         expected = records.RecordSet(records=[{"key": b"k", "value": b"v", "headers": headers}])
-        assert records.RecordSet.FromString(serialize(b"v", b"k", {name: data, "text": "ü"}, 0, None)) == expected
+        assert serialize(b"v", b"k", {name: data, "text": "ü"}, 0, None) == expected.SerializeToString()
     with pytest.raises(ValueError):
         serialize(b"v", None, {b"\xff": b""}, 0, None)
+
+
+def test_a_batch_is_serialized_without_parsing_its_records():
+    assert b"no record" in batch_of([b"no record"], "none")
+    expected = records.RecordBatch(records={"records": [{"value": b"a"}, {"key": b"b"}]}, record_count=2)
+    assert batch_of([serialize("a", None, (), 0, None), serialize(None, "b", (), 0, None)], "none") == expected.SerializeToString()
 
 
 def test_a_record_that_is_too_large_is_refused_alone(client):

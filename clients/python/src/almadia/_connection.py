@@ -298,7 +298,10 @@ class Stream:
         threading.Thread(target=self._receive, args=(channel, method, answer, headers), name="almadia-stream", daemon=True).start()
 
     def send(self, message: Message) -> None:
-        self._outbox.put(message.SerializeToString())
+        self.send_serialized(message.SerializeToString())
+
+    def send_serialized(self, message: bytes) -> None:
+        self._outbox.put(message)
 
     def finish(self) -> None:
         self._outbox.put(None)

@@ -14,7 +14,7 @@ from . import errors
 from ._backlog import Backlog
 from ._batch import Batch, Delivery, Sender
 from ._connection import LOG, SLOW_SECONDS, Outage, Stream, pause_after
-from ._records import batch_of
+from ._records import batch_of, field_of
 from ._steps import Steps, run
 from .errors import AlmadiaError
 from .v1 import producer_service_pb2 as pb
@@ -173,7 +173,7 @@ class Lane:
                     with self._lock:
                         self._handle(answer)
                 while is_open and not is_leaving and (request := self._next_request()):
-                    stream.send(request)
+                    stream.send_serialized(request)
                 if is_open and not self.batches:
                     self._outage.end()
                     if self._backlog._is_closed or self._rested:
@@ -284,8 +284,8 @@ class Lane:
         self._backlog._settle(batch)
         return heirs
 
-    def _next_request(self) -> pb.ProduceStreamRequest | None:
-        """A batch that has room left fills up while another one is in flight. So no timer is needed."""
+    def _next_request(self) -> bytes | None:
+        """A serialized ProduceStreamRequest. A batch that has room left fills up while another one is in flight, so no timer is needed."""
         with self._lock:
             if self._sent >= min(len(self.batches), UNACKED_BATCHES_MAX):
                 return None
@@ -300,9 +300,9 @@ class Lane:
                 self._sequences[batch.partition] = batch.first_sequence + len(batch.records)
             self._sent += 1
             batch.id = self._last_id = self._last_id + 1
-        return pb.ProduceStreamRequest(batch=pb.ProduceStreamBatch(
-            batch_id=batch.id, partition=batch.partition, first_sequence=batch.first_sequence, known_partitions=self.partitions,
-            batch=batch_of(batch.records, self._backlog._compression)))
+        head = pb.ProduceStreamBatch(batch_id=batch.id, partition=batch.partition, first_sequence=batch.first_sequence,
+                                     known_partitions=self.partitions)
+        return field_of(2, head.SerializeToString(), field_of(3, batch_of(batch.records, self._backlog._compression)))
 
     def _recover(self, error: AlmadiaError) -> float:
         """Returns the pause before the next stream, or fails the lane."""

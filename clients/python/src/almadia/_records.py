@@ -88,24 +88,25 @@ def serialize(value: Data, key: Data, headers: Headers, timestamp_ms: int, recor
     key = key if type(key) is bytes else encode(key, "key")
     value = value if type(value) is bytes else encode(value, "value")
     # Joined fields are a message too. This is several times faster than a message object for each record.
-    fields = b"" if key is None else _prefix(1, len(key)) + key
+    start, rest = b"" if key is None else _prefix(1, len(key)) + key, b""
     if headers:
         for name, data in headers.items() if isinstance(headers, (dict, Mapping)) else headers:
             data = data.encode() if type(data) is str else data if type(data) is bytes else encode(data, f"the header {name!r}")
-            fields += _header(name, data)
+            rest += _header(name, data)
             if name == DELIVER_AT:
                 _check_time(topic, data or b"", due_ms)
     if due_ms is not None:
-        fields += _header(DELIVER_AT, b"%d" % due_ms)
+        rest += _header(DELIVER_AT, b"%d" % due_ms)
     if timestamp_ms or record_id:
         if (record_id := encode(record_id, "record_id")) and len(record_id) > RECORD_ID_BYTES_MAX:
             raise errors.make(f"The record_id has {len(record_id)} bytes; the limit is {RECORD_ID_BYTES_MAX}", "INVALID_ARGUMENT",
                               "RECORD_ID_TOO_LONG", outcome="NOT_APPLIED", size=str(len(record_id)), limit=str(RECORD_ID_BYTES_MAX))
-        fields += pb.Record(timestamp_ms=timestamp_ms, record_id=record_id).SerializeToString()
+        rest += pb.Record(timestamp_ms=timestamp_ms, record_id=record_id).SerializeToString()
     if value is None:
-        return _prefix(1, len(fields)) + fields
-    fields += _prefix(2, len(value))
-    return _prefix(1, len(fields) + len(value)) + fields + value
+        value = b""
+    else:
+        start += _prefix(2, len(value))
+    return b"".join((_prefix(1, len(start) + len(value) + len(rest)), start, value, rest))
 
 
 def _header(name: str | bytes, data: bytes | None) -> bytes:
@@ -119,7 +120,7 @@ def _header(name: str | bytes, data: bytes | None) -> bytes:
 def _header_start(name: str | bytes, length: int | None) -> bytes:
     """All that precedes the value of a header. A null value has no length."""
     key = (name if isinstance(name, str) else name.decode()).encode()
-    fields = _prefix(1, len(key)) + key + (NULL_VALUE if length is None else _prefix(2, length))
+    fields = (field_of(1, key) if key else b"") + (NULL_VALUE if length is None else _prefix(2, length) if length else b"")
     return _prefix(3, len(fields) + (length or 0)) + fields
 
 
@@ -138,6 +139,11 @@ def _warn_once(topic: str, problem: str) -> None:
                                          DELIVER_AT, topic, problem)
 
 
+def field_of(number: int, *parts: bytes) -> bytes:
+    """A field of protobuf that holds the joined parts: a string, or the fields of a message."""
+    return b"".join((_prefix(number, sum(map(len, parts))), *parts))
+
+
 @functools.lru_cache(maxsize=8192)
 def _prefix(field: int, length: int) -> bytes:
     """What precedes the bytes of a field in protobuf: its tag, and its length in groups of seven bits."""
@@ -154,11 +160,10 @@ def check_compression(compression: Compression) -> Compression:
     return compression
 
 
-def batch_of(records: list[bytes], compression: Compression) -> pb.RecordBatch:
+def batch_of(records: list[bytes], compression: Compression) -> bytes:
+    """A serialized RecordBatch. As a message, it would have an object for each record and header."""
     data = b"".join(records)
     if compression == "gzip":
         return pb.RecordBatch(compressed=pb.CompressedRecords(
-            codec=pb.CODEC_GZIP, data=gzip.compress(data, 1), record_count=len(records), uncompressed_bytes=len(data)))
-    batch = pb.RecordBatch(record_count=len(records))
-    batch.records.MergeFromString(data)
-    return batch
+            codec=pb.CODEC_GZIP, data=gzip.compress(data, 1), record_count=len(records), uncompressed_bytes=len(data))).SerializeToString()
+    return field_of(1, data) + pb.RecordBatch(record_count=len(records)).SerializeToString()

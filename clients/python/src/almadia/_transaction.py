@@ -92,7 +92,7 @@ class Staging:
 
     def _stage(self, request: ProduceRequest, records: list[bytes]) -> Steps[None]:
         if len(records) == 1 or sum(map(len, records)) <= 2 * BATCH_BYTES:
-            request.batch.CopyFrom(batch_of(records, self._compression))
+            request.batch.ParseFromString(batch_of(records, self._compression))
             try:
                 answer = yield from self._connection.call("ProducerService/Produce", request, ProduceResponse)
                 self.receipts += [result.receipt for result in answer.results]
