@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Brokers of two or more builds, or with other settings or options of the JVM, under the same loads in turns.
 
-A side is a checkout or an unpacked distribution, optionally followed by JVM options and broker settings with commas. The load client
-is that of this checkout for all of them, and it refuses brokers of an older release. To compare with a release, run its compare.py.
+A side is a checkout or an unpacked distribution, optionally followed by JVM options and broker settings with commas. Each side has
+the client of its own build, so a side may be the previous release.
 
   testing/benchmarks/compare.py . ../before
   testing/benchmarks/compare.py . .,-XX:+UseG1GC
@@ -24,12 +24,13 @@ from almadia import Almadia  # noqa: E402
 from kafka import KafkaClients, fetch  # noqa: E402
 from kafka_port import KafkaPort  # noqa: E402
 from measure import median, table  # noqa: E402
-from turns import LOADS, Turns  # noqa: E402
+from turns import LOADS, PUBLISHED_SECONDS, Turns  # noqa: E402
 from warm_client import WarmClient, use_java  # noqa: E402
 
 USUAL = ("1KiB-16p-128KiB", "1KiB-1000p-128KiB", "500/s-1p", "5000/s-16p", "cached-16p")
 FIELDS = {"rate": ("records/s", ",.0f"), "p50": ("p50 ms", ".2f"), "p99": ("p99 ms", ".1f"), "brokerMsPerMb": ("brokers' CPU ms/MB", ",.2f"),
-          "wakeUpsPerMb": ("wake-ups/MB", ",.1f"), "diskShare": ("MB read from the disk/MB", ",.1f")}
+          "wakeUpsPerMb": ("wake-ups/MB", ",.1f"), "diskShare": ("MB read from the disk/MB", ",.1f"),
+          "debtShare": ("in no segment", ".0%")}
 
 
 def side_of(text):
@@ -38,7 +39,7 @@ def side_of(text):
     options = " ".join(option for option in more if option.startswith("-"))
     settings = [setting.partition("=") for setting in more if not setting.startswith("-")]
     variables = {"ALMADIA_" + key.replace("-", "_").upper(): value for key, _, value in settings}
-    for command in (pathlib.Path(directory, name).resolve() for name in ("almadia", "bin/almadia")):
+    for command in (pathlib.Path(directory, name).resolve() for name in ("bin/almadia", "almadia")):
         if command.is_file():
             return text, str(command), options, variables
     raise argparse.ArgumentTypeError(f"{directory} is no build of Almadia: it has neither almadia nor bin/almadia")
@@ -57,6 +58,8 @@ def main():
     parser.add_argument("sides", nargs="+", type=side_of, metavar="DIRECTORY[,OPTION...]")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=4, help="length of a run, about")
+    parser.add_argument("--write-seconds", type=int, default=0, metavar="SECONDS",
+                        help=f"least length of a run that writes at full speed; a figure for publication needs {PUBLISHED_SECONDS}")
     parser.add_argument("--warm", type=int, default=150, help="longest warm-up of each side, in seconds; 0 leaves only each load's own")
     parser.add_argument("--load-warm", type=int, metavar="SECONDS", help="longest warm-up of each side before each load")
     parser.add_argument("--stored", type=float, default=0, metavar="GB", help="records that each broker holds during all loads")
@@ -66,7 +69,7 @@ def main():
     parser.add_argument("--kafka-load", action="append", default=[], choices=LOADS, help="then these, through the Kafka ports")
     args = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    for command in {measure.ALMADIA, *(command for _, command, _, _ in args.sides)}:
+    for command in {command for _, command, _, _ in args.sides}:
         subprocess.run([command, "--version"], check=True)  # Builds with the usual JDK.
     use_java(args.java)
     fetch()
@@ -76,7 +79,7 @@ def main():
                  for number, (text, command, options, variables) in enumerate(args.sides, 1)}
         clients = KafkaClients(f"{place}/kafka", [], [WarmClient(fetch()) for _ in range(2)], tuned=True)
         ports = {who + ", Kafka port": KafkaPort(side, clients) for who, side in sides.items()}
-        turns = Turns({**sides, **ports}, args.rounds, args.seconds, args.quick, args.load_warm)
+        turns = Turns({**sides, **ports}, args.rounds, args.seconds, args.quick, args.load_warm, args.write_seconds)
         try:
             for side in sides.values():
                 side.start()

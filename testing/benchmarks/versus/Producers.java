@@ -3,6 +3,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -15,7 +16,8 @@ import java.util.function.Supplier;
 
 /** Gives the clients of both systems the same records. Each producer has a client and a thread. */
 final class Producers {
-  private static final int VALUES = 1000;
+  // So many that a batch seldom has one twice, which would help its compression.
+  private static final int VALUES = 10_000;
 
   /** A connected producer. */
   interface Sender {
@@ -39,16 +41,25 @@ final class Producers {
   /** The arguments are the topic, the servers, and the load as name=value: see turns.py. */
   Producers(String[] args) {
     this.args = args;
-    values = new byte[VALUES][number("record", 0)];
-    Arrays.stream(values).forEach(new Random(42)::nextBytes);
+    Random random = new Random(42);
+    int bytes = number("record", 0);
+    values = new byte[VALUES][bytes];
+    if (text("codec").isPresent()) {
+      Arrays.setAll(values, _ -> Orders.next(random, bytes));
+    } else {
+      Arrays.stream(values).forEach(random::nextBytes);
+    }
   }
 
   int number(String name, int otherwise) {
+    return text(name).map(Integer::valueOf).orElse(otherwise);
+  }
+
+  Optional<String> text(String name) {
     return Arrays.stream(args)
         .filter(arg -> arg.startsWith(name + "="))
-        .map(arg -> Integer.valueOf(arg.substring(name.length() + 1)))
-        .findFirst()
-        .orElse(otherwise);
+        .map(arg -> arg.substring(name.length() + 1))
+        .findFirst();
   }
 
   void run(Supplier<Sender> clients) throws Exception {

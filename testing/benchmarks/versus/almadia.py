@@ -11,6 +11,7 @@ import ssl
 import subprocess
 import sys
 import urllib.request
+import zlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from measure import ALMADIA, WARM, Failed  # noqa: E402
@@ -26,18 +27,24 @@ def figures(client):
     return json.loads(re.search(r"^{.*^}", client.output(), re.MULTILINE | re.DOTALL)[0])
 
 
-def class_path():
-    """The jars of the distribution that ALMADIA names, or else the checkout's classes."""
-    jars = sorted(pathlib.Path(ALMADIA).resolve().parent.glob("../lib/*.jar"))
-    is_distribution = any(jar.name.startswith("almadia-") for jar in jars)
-    return ":".join(map(str, jars)) if is_distribution else languages.class_path()
+def class_path(command=ALMADIA):
+    """The jars of the command's distribution, or else the classes of its checkout."""
+    home = pathlib.Path(command).resolve().parent
+    if jars := list(home.glob("../lib/almadia-client-*.jar")):
+        return ":".join(map(str, sorted(jars[0].parent.resolve().glob("*.jar"))))
+    if command == ALMADIA:
+        return languages.class_path()
+    return f"{home}/cli/target/classes:{(home / 'cli/target/class-path').read_text().strip()}"
 
 
 @functools.cache
-def compile_clients():
+def compile_clients(command):
+    """Returns the class path of the load clients for one build. A client refuses brokers of an older release, so each build has its own."""
     fetch()
+    classes = CLASSES.with_name(f"clients-{zlib.crc32(command.encode()):08x}")
     sources = pathlib.Path(__file__).parent.glob("almadia-client/*.java")
-    subprocess.run(["javac", "-proc:none", "-cp", f"{CLASSES}:{class_path()}", "-d", CLASSES, *sources], check=True)
+    subprocess.run(["javac", "-proc:none", "-cp", f"{CLASSES}:{class_path(command)}", "-d", classes, *sources], check=True)
+    return f"{classes}:{class_path(command)}"
 
 
 class Almadia:
@@ -51,11 +58,12 @@ class Almadia:
         for b, environment in self.cluster.environments.items() if tls else ():
             environment["ALMADIA_CERTS"] = str(self.certs / f"broker-{b}")
         self.cluster.commands = dict.fromkeys(self.cluster.ids, command)
+        self.cluster.client = command
         self.directory = self.cluster.directory
         self.prepared = prepared
-        compile_clients()
+        self.class_path = compile_clients(command)
         options = "-Dlog4j2.configurationFile=classpath:almadia-cli-log4j2.xml", "-Dio.netty.leakDetection.level=disabled"
-        self.clients = self.writer, self.reader = [WarmClient(class_path(), *options) for _ in range(2)]
+        self.clients = self.writer, self.reader = [WarmClient(self.class_path, *options) for _ in range(2)]
 
     def bench(self, action, *args):
         client = self.writer if action == "produce" else self.reader
@@ -64,15 +72,18 @@ class Almadia:
 
     def new_client(self):
         """A JVM with what a program of a user has. Like Kafka's, it has no backend for its log."""
-        jars = ":".join(path for path in class_path().split(":") if not re.search("log4j|bouncycastle", path))
+        jars = ":".join(path for path in self.class_path.split(":") if not re.search("log4j|bouncycastle", path))
         return WarmClient(jars)
 
     def call(self, method, request):
         if not self.certs:
             return self.cluster.call(method, request)
+        return call_json(f"https://127.0.0.1:{self.cluster.http[1]}/almadia.v1.{method}", request, context=self.tls_context())
+
+    def tls_context(self):
         context = ssl.create_default_context(cafile=self.certs / "admin/ca.crt")
         context.load_cert_chain(self.certs / "admin/tls.crt", self.certs / "admin/tls.key")
-        return call_json(f"https://127.0.0.1:{self.cluster.http[1]}/almadia.v1.{method}", request, context=context)
+        return context
 
     def start(self):
         self.cluster.start()
@@ -134,6 +145,17 @@ class Almadia:
         """The entries of the partitions' logs."""
         partitions = self.call("TopicService/ListPartitions", {"topic": topic})["partitions"]
         return sum(int(each.get("commitIndex", 0)) for each in partitions)
+
+    def stored_bytes(self, topic: str) -> dict[str, float]:
+        """What the leaders have stored in all topics, and the mean of what the brokers hold in segments, open ones included."""
+        scheme, context = ("https", self.tls_context()) if self.certs else ("http", None)
+        pages = "".join(urllib.request.urlopen(f"{scheme}://127.0.0.1:{port}/metrics", timeout=60, context=context).read().decode()
+                        for port in self.cluster.http.values())
+
+        def total(name):
+            return sum(map(float, re.findall(rf"^almadia_{name}(?:{{.*}})? (\S+)$", pages, re.MULTILINE)))
+
+        return {"storedBytes": total("in_bytes_total"), "segmentBytes": total("segment(?:_open)?_bytes") / len(self.cluster.ids)}
 
     def segment_bytes(self, topic: str) -> int:
         """The bytes that one replica of each partition has rolled."""

@@ -131,6 +131,7 @@ class KafkaClients:
         """The client's defaults are acks=all and idempotence. A load without a batch size changes no default."""
         options = [f"batch.size={load['batch']}", f"linger.ms={load.get('linger', 5)}"] if "batch" in load else []
         options += TUNED_CLIENT if options and self.tuned else []
+        options += [f"compression.type={load['codec']}"] if "codec" in load else []
         return self.writer.start("KafkaSender", topic, self.servers(), *arguments(load), *options, *self.security)
 
     def start_unbatched(self, *args):
@@ -186,6 +187,10 @@ class Kafka(KafkaClients):
 
     def delete(self, topic):
         self.administer("delete", topic)
+
+    def stored_bytes(self, topic):
+        """The size of one broker's log files. Kafka copies no record afterwards, so none waits."""
+        return {"storedBytes": sum(path.stat().st_size for path in self.directory.glob(f"data-1/{topic}-[0-9]*/*.log"))}
 
     def stored_batches(self, topic):
         """Counts them in one broker's files. A batch begins with its offset and its length."""

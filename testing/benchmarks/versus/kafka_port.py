@@ -24,6 +24,9 @@ class KafkaPort(KafkaClients):
     def stored_batches(self, topic: str) -> int:
         return self.almadia.stored_batches(topic)
 
+    def stored_bytes(self, topic: str) -> dict[str, float]:
+        return self.almadia.stored_bytes(topic)
+
     def segment_bytes(self, topic: str) -> int:
         return self.almadia.segment_bytes(topic)
 

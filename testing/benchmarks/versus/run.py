@@ -30,13 +30,13 @@ from chart import bars  # noqa: E402
 from kafka import Kafka  # noqa: E402
 from kafka_port import KafkaPort  # noqa: E402
 from measure import KIB, MIB, median, table  # noqa: E402
-from turns import LATENCY_ROUNDS_MORE, LOADS, SUSTAINED_SECONDS, UNSYNCED, Turns  # noqa: E402
+from turns import BIG, LATENCY_ROUNDS_MORE, LOADS, PUBLISHED_SECONDS, UNSYNCED, WRITES, Turns  # noqa: E402
 from warm_client import use_java  # noqa: E402
 
 PORT = "almadia-kafka-port"
 TUNED = "kafka-tuned"
 QUICK = ("unbatched-32", "unbatched-1000", "5-groups", "100B-16p-128KiB", "new-jvm-100B", "defaults-16p", "keyed-100p",
-         "backlog-100p", "cached-16p", "5000/s-100p", "sustained")
+         "keyed-100p-lz4", "keyed-100p-zstd", "backlog-100p", "cached-16p", "5000/s-100p", "sustained")
 # With --cap, these kinds of load run once more.
 CAPPED = ("unbatched", "produce", "read", "drain")
 TLS = ("1KiB-16p-128KiB", "cached-16p")
@@ -49,14 +49,18 @@ HEADLINES = (
     ("unbatched-32", "32 producers that each wait for one record of 200 bytes", "rate"),
     ("unbatched-1000", "1,000 such producers", "rate"),
     ("100B-16p-128KiB", "batched records of 100 bytes", "rate"),
-    ("sustained", f"batched records of 1 KiB, for {SUSTAINED_SECONDS} s", "rate"),
+    ("sustained", "batched records of 1 KiB", "rate"),
     ("defaults-16p", "records of 1 KiB, with each client's defaults", "rate"),
     ("keyed-100p", "10 producers with keys, 100 partitions", "rate"),
+    ("keyed-100p-lz4", "the same with JSON and LZ4", "rate"),
+    ("keyed-100p-zstd", "the same with JSON and zstd", "rate"),
     ("5000/s-100p", "p99 from producer to consumer, at 5,000 records/s with keys, 100 partitions", "p99"),
     ("5-groups", "p99 from producer to five groups, at 500 records/s", "p99"),
     ("cached-16p", "read records of 1 KiB from the page cache", "rate"),
     ("backlog-100p", "read a backlog of 4 KiB batches from the disk, 100 partitions", "rate"),
 )
+DEBT = ('"In no segment" is the share of the written bytes that Almadia had not copied into segments when the run ended. '
+        "For batches below 96 KiB it does that later, and the figures lack that work.")
 TITLES = {
     "unbatched": "Unbatched writes",
     "sustained": "Sustained writes",
@@ -90,17 +94,22 @@ def best_kafka(systems, field):
     return (max if field == "rate" else min)(median(systems[who], field) for who in UNSYNCED if who in systems)
 
 
+def debt(runs):
+    return f"{median(runs, 'debtShare'):.0%}" if "debtShare" in runs[0] else ""
+
+
 def headlines(results):
     """The report's opening: a few loads in plain words."""
     def shown(systems, field):
         figures = [median(systems["almadia"], field), median(systems[PORT], field), best_kafka(systems, field)]
         return [f"{float(f'{figure:.3g}'):,.0f}/s" if field == "rate" else f"{figure:.1f} ms" for figure in figures]
 
-    rows = [[text, *shown(results[load], field)] for load, text, field in HEADLINES if load in results]
+    rows = [[text, *shown(results[load], field), " and ".join(filter(None, (debt(results[load][who]) for who in ("almadia", PORT))))]
+            for load, text, field in HEADLINES if load in results]
     kafka = "The last column has the better of a default and a tuned Kafka" if "kafka" in next(iter(results.values())) else "Kafka is tuned"
     return [f"Three brokers and their client share one machine. Almadia syncs every record on a quorum, and Kafka does not sync. {kafka}. "
-            "Topics have 16 partitions, unless the row says otherwise.",
-            table(["load", "Almadia", "Almadia with Kafka's client", "Kafka"], rows)]
+            "Topics have 16 partitions, unless the row says otherwise. " + DEBT,
+            table(["load", "Almadia", "Almadia with Kafka's client", "Kafka", "in no segment"], rows)]
 
 
 def demands(results, ratios):
@@ -119,7 +128,8 @@ def demands(results, ratios):
         demand(port + "{}", "100B-16p-128KiB", "rate", 1.2, who=who)
         demand(port + "brokers' processor time, {}", "5-groups", "brokerMsPerMb", 1, most=True, who=who)
         demand(port + "p99 of {}", "5-groups", "p99", 1, most=True, who=who)
-        demand(port + "{}", "keyed-100p", "rate", 2, who=who)
+        for load in ("keyed-100p", "keyed-100p-lz4", "keyed-100p-zstd"):
+            demand(port + "{}", load, "rate", 2, who=who)
         demand(port + "p99 of {}", "keyed-100p", "p99", 0.5, most=True, who=who)
         demand(port + "p99 of {}", "5000/s-100p", "p99", 0.5, most=True, who=who)
         demand(port + "{}", "defaults-16p", "rate", 1.5, who=who)
@@ -204,12 +214,13 @@ def load_table(kind, results):
                 row += [*([] if counts else [spread(runs, "p99")]), f"{median(runs, 'max'):.0f}"]
                 row += [] if counts else [f"{median(runs, 'syncMaxMs'):.0f}"]
             row += [micros(median(runs, cpu), LOADS[name]) for cpu in ("brokerMsPerMb", "brokerJitMsPerMb", "clientMsPerMb")]
-            rows.append([*row, *volume.cells(runs), ratio])
+            stored = [f"{median(runs, 'storedBytes'):,.0f}", debt(runs)] if kind in WRITES else []
+            rows.append([*row, *volume.cells(runs), *stored, ratio])
     latency = {**dict.fromkeys(("produce", "unbatched", "sustained", "drain"), ["p50 ms", "p99 ms", "max ms"]),
                "latency": ["p50 ms", "p99 ms", "spread", "max ms", "disk's longest sync, ms"]}.get(kind, [])
     throughput = ["records/s", "spread"] if counts else []
     return table(["load", "system", *throughput, *latency, "brokers' CPU", "of that, compilers", "client's CPU", *volume.COUNTS.values(),
-                  "Almadia / this" + ("" if counts else " (p99)")], rows)
+                  *(["bytes stored in a replica", "in no segment"] if kind in WRITES else []), "Almadia / this" + ("" if counts else " (p99)")], rows)
 
 
 def charts(results):
@@ -248,6 +259,7 @@ def report(facts, results, soak, warm_up, appends, args, capped, failed, rolls=N
     text = ["# Almadia compared with Kafka", *headlines(results), measure.facts(facts),
             f"Medians of {args.rounds} runs of about {args.seconds} s each, or longer as the method says, in turns"
             + (". " if args.quick else f"; {args.rounds + LATENCY_ROUNDS_MORE} runs at fixed rates. ") +
+            (f"A write at full speed lasts at least {args.write_seconds} s. " if args.write_seconds else "") +
             "Processor time is in µs for each record. The disk's bytes and requests are for each record too. Both are sums of three brokers. "
             "A side whose JIT compilers take much of its time was not yet warm.",
             "See the [method](../../testing/benchmarks/README.md#comparison-with-kafka) and the "
@@ -278,6 +290,12 @@ def report(facts, results, soak, warm_up, appends, args, capped, failed, rolls=N
     return {"versus.md": "\n\n".join(text) + "\n", "versus.json": json.dumps(runs, indent=1) + "\n", **files}
 
 
+def gibibytes_needed(names, write_seconds):
+    """Large batches of large records fill more than a GB a second."""
+    is_fast = any(LOADS[name]["kind"] in WRITES and LOADS[name].get("batch") == BIG and LOADS[name]["record"] == KIB for name in names)
+    return max(50 if "sustained" in names else 20, round(write_seconds * (1.25 if is_fast else 0.6)))
+
+
 def time_out(*_):
     raise measure.Failed("the load took longer than --load-timeout")
 
@@ -288,6 +306,8 @@ def main():
     parser.add_argument("--tls", action="store_true", help="a quick run of one write and one read load, with TLS on all links")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load and system")
     parser.add_argument("--seconds", type=int, help="length of a run, about (default 4; quick 3)")
+    parser.add_argument("--write-seconds", type=int, default=0, metavar="SECONDS",
+                        help=f"least length of a run that writes at full speed; with --out it is at least {PUBLISHED_SECONDS}")
     parser.add_argument("--warm", type=int,
                         help=f"longest warm-up of each system, in seconds (default {WARM_SECONDS}; quick {QUICK_WARM_SECONDS})")
     parser.add_argument("--load-warm", type=int, metavar="SECONDS",
@@ -306,6 +326,8 @@ def main():
     if args.quick:
         args.load, args.soak, args.log_store = args.load or QUICK, 0, False
     args.seconds = args.seconds or (3 if args.quick else 4)
+    if args.out:
+        args.write_seconds = max(args.write_seconds, PUBLISHED_SECONDS)
     if args.warm is None:
         args.warm = QUICK_WARM_SECONDS if args.quick else WARM_SECONDS
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
@@ -314,14 +336,14 @@ def main():
     use_java(args.java)
     begun = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="almadia-versus-") as directory:
-        measure.need_space(directory, 50 if "sustained" in (args.load or LOADS) else 20)
+        measure.need_space(directory, gibibytes_needed(args.load or LOADS, args.write_seconds))
         if args.cap and not volume.counts(pathlib.Path(directory)):
             parser.error("--cap needs a TMPDIR on a block device")
         almadia = Almadia(f"{directory}/almadia", args.prepared, tls=args.tls)
         kafka = Kafka(f"{directory}/tuned", tuned=True, certs=almadia.certs)
         clusters = {"almadia": almadia, TUNED: kafka, **({} if args.quick else {"kafka": Kafka(f"{directory}/kafka")})}
         compared = {**clusters, PORT: KafkaPort(almadia, kafka)}
-        turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick, args.load_warm)
+        turns = Turns({**compared, "kafka-synced": kafka}, args.rounds, args.seconds, args.quick, args.load_warm, args.write_seconds)
         facts = {**measure.machine(directory), "Kafka": kafka.version(), "links": "TLS" if args.tls else "plain"}
         print(measure.facts(facts), flush=True)
         soaked, later, rolls = [], {}, {}

@@ -35,6 +35,7 @@ UNSYNCED = ("kafka", "kafka-tuned")
 # also: further systems that run this load.
 # producers: clients under Producers.java. Without a batch size they have their defaults.
 # keys: each record has one of so many keys, at random.
+# codec: the records are orders in JSON, and the client compresses them with it. Other records are random.
 # window: records that each producer may have in flight.
 # batchRecords: records in each stored batch of a backlog. The linger is long, so that only a flush sends them.
 # beside: the load that writes to a second topic while the backlog is read.
@@ -43,6 +44,9 @@ BACKLOG: Load = {"record": KIB, "partitions": 100, "batch": SMALL, "linger": 100
 LOADS: dict[str, Load] = {
     "defaults-16p": {"kind": "produce", "record": KIB, "partitions": 16, "producers": 1},
     "keyed-100p": {"kind": "produce", **KEYED, "producers": 10, "window": 1000},
+    "keyed-100p-lz4": {"kind": "produce", **KEYED, "producers": 10, "window": 1000, "codec": "lz4"},
+    "keyed-100p-zstd": {"kind": "produce", **KEYED, "producers": 10, "window": 1000, "codec": "zstd"},
+    "keyed-100p-1-producer": {"kind": "produce", **KEYED, "window": 10_000},
     "backlog-100p": {"kind": "read", **BACKLOG},
     "drain-100p": {"kind": "drain", **BACKLOG, "beside": {**KEYED, "rate": 5_000}},
     "5000/s-100p": {"kind": "latency", **KEYED, "rate": 5_000, "groups": 1},
@@ -79,6 +83,11 @@ COLD_SECONDS = 10
 BATCHES_ERROR_MAX = 0.05
 # Linux writes dirty pages after 30 s, so Kafka's writes reach the disk too.
 SUSTAINED_SECONDS = 40
+# These kinds of load write at full speed. A run whose figures are published lasts at least so long.
+WRITES = ("produce", "unbatched", "sustained")
+PUBLISHED_SECONDS = 60
+# Most runs send a number of records. One that must last its time gets this multiple of the records that the last rate suggests.
+RECORDS_MARGIN = 1.1
 # These kinds of load do not fill the page cache. Freeing that memory stalls the disk, and cached records need the room.
 UNFILLED = ("latency", "cached", "unbatched")
 FIRST = LOADS["1KiB-16p-128KiB"]
@@ -107,11 +116,14 @@ SOAK_RETENTION_BYTES = 64 * MIB
 class Turns:
     """Systems have the methods of `almadia.Almadia`. Several names may share the processes of one cluster."""
 
-    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False, load_warm: Optional[int] = None) -> None:
+    def __init__(self, systems: dict[str, Any], rounds: int, seconds: int, quick: bool = False, load_warm: Optional[int] = None,
+                 write_seconds: int = 0) -> None:
         """A quick run warms up only once before each write load, and has no more rounds at fixed rates.
 
         `load_warm` replaces the longest warm-up before a load, in seconds with pauses. Below a minute, no run waits for a quiet disk.
+        `write_seconds` is the least length of a counted run that writes at full speed.
         """
+        self.write_seconds = write_seconds
         self.load_warm = math.inf if load_warm is None else load_warm
         self.quick = quick
         self.systems = systems
@@ -272,15 +284,16 @@ class Turns:
             return self.in_new_jvm(name, who, load)
         key = who, repr(load)
         rate: float = load["rate"] if "rate" in load else self.rates.get(key, load.get("guess", 0) / 2)
-        counted = SUSTAINED_SECONDS if name == "sustained" else self.seconds
+        least = self.write_seconds if load["kind"] in WRITES and name != "warm-up" else 0
+        counted = max(SUSTAINED_SECONDS if name == "sustained" else self.seconds, least)
         seconds = counted + (0 if load["kind"] == "follow" else WARM)
         limit = {"diskMbPerSecond": measure.disk_limit(self.systems[who].directory)} if name == "sustained" else {}
-        result = self.measured(who, load, load.get("records") or int(rate * seconds), counted) | limit
+        result = self.measured(who, load, load.get("records") or int(rate * seconds * (RECORDS_MARGIN if least else 1)), counted) | limit
         # A consumer of the tail would read the topic's earlier records too.
         if self.topic_bytes[who] > TOPIC_BYTES_MAX or load["kind"] == "follow":
             self.delete(who)
         self.rates[key] = result["rate"] or 4 * rate
-        if result["rate"] == 0:  # It got so much faster that all records were sent before they count.
+        if result["rate"] == 0 or result["seconds"] < least:  # It got so much faster that the run was too short.
             return self.once(name, who, load)
         show(name, who, result)
         return result
@@ -321,6 +334,7 @@ class Turns:
             start_producers(system, self.second_topics[who], load["beside"])
             measure.settle()
         watch = measure.SyncWatch(system.directory) if load["kind"] == "latency" else None
+        stored_before = system.stored_bytes(topic) if load["kind"] in WRITES else {}
         disk_before, threads_before, before = volume.counts(system.directory), threads.times(system.pids()), clocks()
         try:
             result = apply(system, topic, load, records, counted_seconds)
@@ -329,6 +343,7 @@ class Turns:
         records = int(result.get("records", records))
         seconds, machine, brokers, clients, compilers, compiled, woken, read = (end - start for start, end in zip(before, clocks()))
         result |= threads.figures(threads_before, threads.times(system.pids()), records)
+        result |= storage(stored_before, system.stored_bytes(topic), records) if stored_before else {}
         measure.settle()  # Kafka's records reach the disk only now.
         result |= {name: (count - disk_before[name]) / records for name, count in volume.counts(system.directory).items()}
         self.busy[tuple(system.pids())] += seconds
@@ -337,7 +352,15 @@ class Turns:
         return {**result, "syncMs": disk, "syncMaxMs": longest_sync, "diskShare": read / 1e6 / megabytes,
                 "brokerMsPerMb": brokers * 1000 / megabytes, "clientMsPerMb": clients * 1000 / megabytes,
                 "wakeUpsPerMb": woken / megabytes, "othersCpu": 100 * (machine - brokers - clients) / seconds,
-                "compilerCpu": 100 * compilers / seconds, "brokerJitMsPerMb": compiled * 1000 / megabytes, "records": records}
+                "compilerCpu": 100 * compilers / seconds, "brokerJitMsPerMb": compiled * 1000 / megabytes, "records": records,
+                "seconds": seconds}
+
+
+def storage(before: Figures, after: Figures, records: int) -> Figures:
+    """The bytes that a replica has stored for each record, and the share of them that no segment held when the run ended."""
+    stored = after["storedBytes"] - before["storedBytes"]
+    debt = {"debtShare": 1 - (after["segmentBytes"] - before["segmentBytes"]) / stored} if "segmentBytes" in after else {}
+    return {"storedBytes": stored / records, **debt}
 
 
 def uncounted_records(load: Load, records: int, counted_seconds: int) -> int:
@@ -371,7 +394,8 @@ def show(name: str, who: str, result: Figures) -> None:
     latency = f"p50 {result['p50']:7.2f}  p99 {result['p99']:7.1f} ms  " if "p50" in result else ""
     latency += f"longest sync {result['syncMaxMs']:4.0f} ms  " if result["syncMaxMs"] else ""
     latency += f"from the disk {result['diskShare']:4.0%}  " if "p50" not in result and result["diskShare"] > DISK_SHARE_MAX else ""
-    print(f"  {name:20} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
+    latency += f"in no segment {result['debtShare']:4.0%}  " if "debtShare" in result else ""
+    print(f"  {name:21} {who:18} {result['rate']:10,.0f}/s  {latency}{result['brokerMsPerMb']:5.2f} ms CPU/MB  "
           f"compilers {result['compilerCpu']:3.0f} %  others {result['othersCpu']:3.0f} %", flush=True)
 
 

@@ -49,7 +49,7 @@ class WarmClient:
     """Runs one tool at a time; see WarmClient.java."""
 
     def __init__(self, class_path: str, *options: str) -> None:
-        self.command = ["java", *OPTIONS, *options, "-cp", f"{CLASSES}:{class_path}", "WarmClient"]
+        self.command = ["java", *OPTIONS, *options, "-cp", f"{class_path}:{CLASSES}", "WarmClient"]
         self.launch()
 
     def launch(self) -> None:

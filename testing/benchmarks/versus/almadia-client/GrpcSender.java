@@ -3,8 +3,10 @@ import com.google.protobuf.ByteString;
 import dev.almadia.client.AlmadiaClient;
 import dev.almadia.client.Producer;
 import dev.almadia.client.ProducerOptions;
+import dev.almadia.v1.Codec;
 import dev.almadia.v1.Record;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.function.Consumer;
 
 /** Almadia's client in {@link Producers}. */
@@ -15,6 +17,7 @@ record GrpcSender(AlmadiaClient client, Producer producer) implements Producers.
     ProducerOptions options =
         defaults
             .withBatchBytes(load.number("batch", defaults.batchBytes()))
+            .withCompression(load.text("codec").map(GrpcSender::codec).orElse(defaults.compression()))
             .withLinger(Duration.ofMillis(load.number("linger", (int) defaults.linger().toMillis())));
     load.run(
         () -> {
@@ -29,6 +32,10 @@ record GrpcSender(AlmadiaClient client, Producer producer) implements Producers.
   public void send(Integer partition, byte[] key, byte[] value, Consumer<Throwable> done) {
     var sent = partition == null ? producer.send(key, value) : producer.send(of(value), partition);
     sent.whenComplete((place, error) -> done.accept(error));
+  }
+
+  private static Codec codec(String name) {
+    return Codec.valueOf("CODEC_" + name.toUpperCase(Locale.ROOT));
   }
 
   private static Record of(byte[] value) {
