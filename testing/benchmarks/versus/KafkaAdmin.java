@@ -37,12 +37,13 @@ final class KafkaAdmin {
         return;
       }
       if (action.equals("create")) {
-        awaitBrokers(admin);
+        int brokers = options.getProperty("bootstrap.servers").split(",").length;
+        awaitBrokers(admin, brokers);
         Map<String, String> configs = new HashMap<>();
         for (String config : List.of(args).subList(4, args.length)) {
           configs.put(config.split("=")[0], config.split("=")[1]);
         }
-        NewTopic wanted = new NewTopic(topic, Integer.parseInt(args[3]), (short) 3);
+        NewTopic wanted = new NewTopic(topic, Integer.parseInt(args[3]), (short) brokers);
         admin.createTopics(List.of(wanted.configs(configs))).all().get();
       }
     }
@@ -60,8 +61,8 @@ final class KafkaAdmin {
     throw new IllegalStateException("the replicas of " + topic + " are not in sync");
   }
 
-  private static void awaitBrokers(Admin admin) throws Exception {
-    for (int tries = 0; tries < 600 && admin.describeCluster().nodes().get().size() < 3; tries++) {
+  private static void awaitBrokers(Admin admin, int count) throws Exception {
+    for (int tries = 0; tries < 600 && admin.describeCluster().nodes().get().size() < count; tries++) {
       LockSupport.parkNanos(100_000_000);
     }
   }

@@ -60,7 +60,7 @@ def tls_settings(certs, name):
 
 
 class KafkaClients:
-    """Kafka's tools, against the brokers at the first three ports."""
+    """Kafka's tools, against the brokers at these ports."""
 
     def __init__(self, directory, ports, clients, tuned, certs=None):
         self.certs = certs
@@ -80,7 +80,7 @@ class KafkaClients:
         return ["java", *options, "-cp", self.class_path, main, *args]
 
     def servers(self):
-        return ",".join(f"127.0.0.1:{port}" for port in self.ports[:3])
+        return ",".join(f"127.0.0.1:{port}" for port in self.ports)
 
     def run(self, main, *args):
         done = subprocess.run(self.java(QUICK, main, *args), capture_output=True, text=True, check=False)
@@ -171,8 +171,10 @@ class KafkaClients:
 
 
 class Kafka(KafkaClients):
-    def __init__(self, directory, tuned=False, certs=None, settings=(), pauses=True):
-        super().__init__(directory, free_ports(6), [WarmClient(fetch()), WarmClient(fetch())], tuned, certs)
+    def __init__(self, directory, tuned=False, certs=None, settings=(), pauses=True, count=3):
+        self.ids = range(1, count + 1)
+        self.controller_ports = free_ports(count)
+        super().__init__(directory, free_ports(count), [WarmClient(fetch()), WarmClient(fetch())], tuned, certs)
         self.admin = WarmClient(fetch())
         self.settings = settings
         self.pauses = pauses
@@ -203,18 +205,18 @@ class Kafka(KafkaClients):
         return count
 
     def start(self):
-        voters = ",".join(f"{b}@127.0.0.1:{self.ports[2 + b]}" for b in (1, 2, 3))
+        voters = ",".join(f"{b}@127.0.0.1:{self.controller_ports[b - 1]}" for b in self.ids)
         protocol = "SSL" if self.certs else "PLAINTEXT"
-        for b in (1, 2, 3):
+        for b in self.ids:
             security = ["ssl.client.auth=required", *tls_settings(self.certs, f"broker-{b}")] if self.certs else []
             settings = self.directory / f"{b}.properties"
             settings.write_text("\n".join([
                 "process.roles=broker,controller", f"node.id={b}", f"controller.quorum.voters={voters}",
-                f"listeners=BROKER://127.0.0.1:{self.ports[b - 1]},CONTROLLER://127.0.0.1:{self.ports[2 + b]}",
+                f"listeners=BROKER://127.0.0.1:{self.ports[b - 1]},CONTROLLER://127.0.0.1:{self.controller_ports[b - 1]}",
                 "controller.listener.names=CONTROLLER", "inter.broker.listener.name=BROKER",
                 f"listener.security.protocol.map=CONTROLLER:{protocol},BROKER:{protocol}", *security,
-                f"log.dirs={self.directory}/data-{b}", "offsets.topic.replication.factor=3", "min.insync.replicas=2",
-                "default.replication.factor=3", "auto.create.topics.enable=false",
+                f"log.dirs={self.directory}/data-{b}", f"offsets.topic.replication.factor={len(self.ids)}",
+                f"min.insync.replicas={len(self.ids) // 2 + 1}", f"default.replication.factor={len(self.ids)}", "auto.create.topics.enable=false",
                 # So that the disk is free again soon, and a consumer begins at once: neither changes what is measured.
                 "log.segment.delete.delay.ms=1000", "group.initial.rebalance.delay.ms=0",
                 *(f"{name}=3600000" for name in PAUSE_TIMEOUTS if self.pauses), *(TUNED_BROKER if self.tuned else []), *self.settings, ""]))
