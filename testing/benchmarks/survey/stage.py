@@ -106,11 +106,9 @@ class Stage(contextlib.ExitStack):
     def sink(self, count: int, **config: Any) -> Iterator[str]:
         """An empty topic, which must get at least so many records."""
         topic = self.topic(**config)
-        try:
-            yield topic
-            wait_until(lambda: self.records(topic) >= count, f"the run has stored {count} records", 30)
-        finally:
-            self.cluster.call("TopicService/DeleteTopic", {"topic": topic})
+        yield topic
+        wait_until(lambda: self.records(topic) >= count, f"the run has stored {count} records", 30)
+        self.cluster.call("TopicService/DeleteTopic", {"topic": topic})
 
     def backlog(self, count: int, size: int = inputs.SMALL, is_kafka: bool = False, has_headers: bool = False, **config: Any) -> str:
         """A topic that rows share. Each side reads what its own protocol has written, so that the broker converts nothing."""
@@ -127,10 +125,8 @@ class Stage(contextlib.ExitStack):
     def queue_group(self, topic: str, **config: object) -> Iterator[str]:
         group = self.fresh("queue")
         self.cluster.call("QueueService/CreateQueueGroup", {"group": group, "topics": [topic], "config": config})
-        try:
-            yield group
-        finally:
-            self.cluster.call("QueueService/DeleteQueueGroup", {"group": group})
+        yield group
+        self.cluster.call("QueueService/DeleteQueueGroup", {"group": group})
 
     def subject(self, kind: str) -> str:
         """Registers the orders' schema in one format, unless it exists."""
