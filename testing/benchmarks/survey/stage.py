@@ -49,7 +49,7 @@ class Stage(contextlib.ExitStack):
     @functools.cached_property
     def kafka(self) -> Kafka:
         installed("mvn")
-        kafka = Kafka(self.directory / "kafka", count=1)
+        kafka = Kafka(self.directory / self.fresh("kafka"), count=1)
         self.callback(kafka.stop)
         kafka.start()
         return kafka
