@@ -2,19 +2,21 @@
 """The survey's tasks with Almadia's client for asyncio."""
 
 import asyncio
+from typing import Awaitable, Callable
 
 from almadia.aio import Client
 from task import COUNT, GROUP, INPUT, NAME, OPTIONS, OUTPUT, SAMPLE, measured, records
 
 
 async def produce(client: Client) -> None:
-    producer, is_waiting = client.producer(), NAME == "wait"
-    await (await producer.send(OUTPUT, SAMPLE[0][1], key=SAMPLE[0][0]))
+    producer = client.producer()
+    send: Callable[..., Awaitable[object]] = producer.send_buffered
+    if NAME == "wait":
+        send = producer.send
+    await producer.send(OUTPUT, SAMPLE[0][1], key=SAMPLE[0][0])
     with measured():
         for key, value in records():
-            delivery = await producer.send(OUTPUT, value, key=key)
-            if is_waiting:
-                await delivery
+            await send(OUTPUT, value, key=key)
         await producer.flush()
 
 
