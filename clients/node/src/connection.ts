@@ -13,6 +13,7 @@ import { Ledger } from './ledger';
 import { Log, SLOW_MS } from './log';
 import { type Check, checkOptions, DURATION, FLAG, mustBe, TEXT } from './options';
 import { Rules } from './rules';
+import { checkIdentity, serverNameOptions } from './tls';
 import { VersionCheck } from './version';
 
 // Brokers wait up to 5 s for a leader, and a commit up to 5 s more for its partitions.
@@ -98,7 +99,8 @@ function credentialsOf({ tls, ca, certs, token }: ClientOptions): grpc.ChannelCr
   }
   const roots = ca ?? (certs && join(certs, 'ca.crt'));
   const pair = certs ? [join(certs, 'tls.key'), join(certs, 'tls.crt')].filter((path) => existsSync(path)) : [];
-  return grpc.credentials.createSsl(roots ? readFileSync(roots) : null, ...pair.map((path) => readFileSync(path)));
+  const [key, chain] = pair.map((path) => readFileSync(path));
+  return grpc.credentials.createSsl(roots ? readFileSync(roots) : null, key, chain, { checkServerIdentity: checkIdentity });
 }
 
 export class Connection {
@@ -306,7 +308,8 @@ export class Connection {
     if (this.isClosed) throw new Error('the client is closed');
     let channel = this.channels.get(server);
     // A proxy would connect to its own loopback address.
-    channel ??= new grpc.Client(server, this.credentials, { ...CHANNEL, 'grpc.enable_http_proxy': Number(!LOOPBACK.test(server)) });
+    const proxy = { 'grpc.enable_http_proxy': Number(!LOOPBACK.test(server)) };
+    channel ??= new grpc.Client(server, this.credentials, { ...CHANNEL, ...proxy, ...serverNameOptions(server) });
     this.channels.set(server, channel);
     return channel;
   }
