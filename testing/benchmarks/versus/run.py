@@ -60,7 +60,7 @@ HEADLINES = (
     ("backlog-100p", "read a backlog of 4 KiB batches from the disk, 100 partitions", "rate"),
 )
 DEBT = ('"In no segment" is the share of the written bytes that Almadia had not copied into segments when the run ended. '
-        "For batches below 96 KiB it does that later, and the figures lack that work.")
+        "For batches of 12 to 96 KiB it does that later, and the figures lack that work.")
 TITLES = {
     "unbatched": "Unbatched writes",
     "sustained": "Sustained writes",

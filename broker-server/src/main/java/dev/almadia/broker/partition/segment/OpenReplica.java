@@ -45,7 +45,7 @@ final class OpenReplica {
   private boolean isWanted;
   private boolean awaitsRoom;
   private boolean awaitsRollForWaste;
-  private boolean yieldsToWriters = true;
+  private boolean yieldsToWriters;
   private int runningRolls;
 
   /** The end of the last segment that this replica has made. It may not be listed yet. */
@@ -133,7 +133,6 @@ final class OpenReplica {
    * @param mayOpen whether the broker has room for another
    */
   void turn(GroupView view, RollRules rules, boolean mayOpen) {
-    yieldsToWriters = rules.yieldsToWriters();
     SegmentList list = partition.segments().list();
     long unrolledOffset = BatchLookup.unrolledOffset(view, list);
     alignWith(list.endOffset(), unrolledOffset);
@@ -155,6 +154,7 @@ final class OpenReplica {
     }
     awaitsRollForWaste = rules.awaitsRollForWaste(log, list.segments().size());
     isWanted = rules.wantsOpenSegment(log);
+    yieldsToWriters = rules.yieldsToWriters(log);
     head = segments.peekFirst();
     if (!isWanted && head != null && rules.isOnTrial(head.roll.isFull(), waitedMs(head))) {
       discard();

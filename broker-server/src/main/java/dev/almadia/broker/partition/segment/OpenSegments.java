@@ -192,12 +192,13 @@ final class OpenSegments {
         : replica.isBehind(Long.MAX_VALUE);
   }
 
-  /** A replica that is only briefly behind keeps its payloads in the journal. */
+  /**
+   * The payloads of a replica that is behind go into RocksDB. Its catching up then reads them from
+   * memory or in a row, and not scattered from the journal.
+   */
   private void tellStore() {
     work.partitions.setRolling(
-        new RollingGroups(
-            groups(OpenReplica::isRolling),
-            groups(replica -> replica.isCaughtUp() || replica.isBehind(BEHIND_NANOS_MAX))));
+        new RollingGroups(groups(OpenReplica::isRolling), groups(OpenReplica::isCaughtUp)));
   }
 
   private Set<Long> groups(Predicate<OpenReplica> isIncluded) {

@@ -104,10 +104,11 @@ public record RollRules(TopicConfig config, SegmentLimits limits) {
 
   /**
    * Whether an open segment waits for busy writers. The rolls of a tiered topic never do, so a wait
-   * would only add a read of each byte.
+   * would only add a read of each byte. Batches below 12 KiB would go into RocksDB meanwhile, which
+   * costs the writers more than the segment does.
    */
-  public boolean yieldsToWriters() {
-    return !TopicTiering.isOn(config);
+  public boolean yieldsToWriters(Unrolled log) {
+    return !TopicTiering.isOn(config) && log.bytes() / log.entries() >= limits.stepBytes() / 64L * 3;
   }
 
   /** Whether open segments can hold all of it. Rolls from the log shorten a longer one. */

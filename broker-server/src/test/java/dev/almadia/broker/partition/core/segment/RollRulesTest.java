@@ -55,9 +55,16 @@ class RollRulesTest {
 
   @Test
   void theOpenSegmentOfATieredTopicNeverWaitsForWriters() {
-    assertThat(rules().yieldsToWriters()).isTrue();
+    assertThat(rules().yieldsToWriters(log(FULL, LARGE, 1))).isTrue();
     config.setTiering(Tiering.TIERING_ON);
-    assertThat(rules().yieldsToWriters()).isFalse();
+    assertThat(rules().yieldsToWriters(log(FULL, LARGE, 1))).isFalse();
+  }
+
+  @Test
+  void anOpenSegmentWaitsForWritersOnlyIfTheStoreKeepsItsBatchesInTheJournal() {
+    int keptBytes = 12 << 10;
+    assertThat(rules().yieldsToWriters(log(100L * keptBytes, keptBytes, 1))).isTrue();
+    assertThat(rules().yieldsToWriters(log(100L * keptBytes, keptBytes / 100 * 99, 1))).isFalse();
   }
 
   @Test
