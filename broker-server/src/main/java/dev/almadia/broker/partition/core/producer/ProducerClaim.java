@@ -39,10 +39,11 @@ public record ProducerClaim(String producerId, long epoch, long firstSequence) {
           ? Decision.ok()
           : Decision.refuse(invalid("producer_epoch", epoch, "needs a producer_id"));
     }
-    Decision<Ok> validId = checkId(producerId);
-    if (validId.isRefused()) {
-      return validId;
-    }
+    return checkId(producerId).then(ok -> checkNumbers(recordCount));
+  }
+
+  /** The same without the id, which a stream checks only when it opens. */
+  Decision<Ok> checkNumbers(int recordCount) {
     if (epoch < 0) {
       return Decision.refuse(invalid("producer_epoch", epoch, "must not be negative"));
     }

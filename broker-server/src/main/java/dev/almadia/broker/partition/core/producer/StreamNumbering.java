@@ -99,7 +99,7 @@ public final class StreamNumbering {
     Numbering other = partition == null ? Numbering.NAMED : Numbering.ROUTED;
     Decision<Ok> valid =
         new ProducerClaim(owner.producerId(), owner.epoch(), firstSequence)
-            .check(count)
+            .checkNumbers(count)
             .then(ok -> numbering == other ? Decision.refuse(mixed()) : checkOpened(partition))
             .then(ok ->
                 partition == null
