@@ -264,22 +264,23 @@ final class TopicHandlers {
    */
   private CompletableFuture<?> awaitUsable(
       RequestContext context, List<CreatableTopicResult> results, long waitMs) {
-    Queue<Uuid> created =
+    Queue<String> created =
         results.stream()
-            .map(CreatableTopicResult::topicId)
+            .filter(result -> !result.topicId().equals(Uuid.ZERO_UUID))
+            .map(CreatableTopicResult::name)
             .collect(Collectors.toCollection(ArrayDeque::new));
     return awaitLeaders(context, created, waitMs);
   }
 
   private CompletableFuture<?> awaitLeaders(
-      RequestContext context, Queue<Uuid> topics, long waitMs) {
+      RequestContext context, Queue<String> topics, long waitMs) {
     CompletableFuture<Boolean> led = new CompletableFuture<>();
     pollLeaders(context, topics, waitMs, led);
     return led.thenCompose(done -> gate.awaitPropagation());
   }
 
   private void pollLeaders(
-      RequestContext context, Queue<Uuid> topics, long waitMs, CompletableFuture<Boolean> led) {
+      RequestContext context, Queue<String> topics, long waitMs, CompletableFuture<Boolean> led) {
     while (!topics.isEmpty() && !lacksLeader(cluster.topic(topics.element()))) {
       topics.remove();
     }
@@ -310,7 +311,7 @@ final class TopicHandlers {
       RequestContext context, CreatePartitionsRequestData request) {
     Set<String> duplicates =
         AdminRequests.duplicates(request.topics(), CreatePartitionsTopic::name);
-    Queue<Uuid> grown = new ConcurrentLinkedQueue<>();
+    Queue<String> grown = new ConcurrentLinkedQueue<>();
     return AdminRequests.eachPart(
             context,
             AdminRequests.distinct(request.topics(), CreatePartitionsTopic::name),
@@ -321,7 +322,7 @@ final class TopicHandlers {
               return growOne(context, topic, request.validateOnly())
                   .thenApply(updated -> {
                     if (!request.validateOnly()) {
-                      grown.add(cluster.uuidOf(updated.getTopic().getTopicId()));
+                      grown.add(topic.name());
                     }
                     return new CreatePartitionsTopicResult().setName(topic.name());
                   });
