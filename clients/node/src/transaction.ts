@@ -82,8 +82,8 @@ export class Staging {
     };
   }
 
-  /** Returns the handle. */
-  async flush(deadline = this.connection.deadline()): Promise<Buffer> {
+  /** Returns the handle. Without a deadline each write gets its own, because there is one write for each named partition. */
+  async flush(deadline?: number): Promise<Buffer> {
     const topics = Map.groupBy(this.unstaged, ({ topic }) => topic);
     this.unstaged = [];
     this.namesPartitions.clear();
@@ -102,7 +102,7 @@ export class Staging {
     return (await this.begin()).transaction;
   }
 
-  private async stage(request: pb.ProduceRequest, records: pb.Record[], deadline: number): Promise<void> {
+  private async stage(request: pb.ProduceRequest, records: pb.Record[], deadline?: number): Promise<void> {
     if (records.length === 1 || records.reduce((sum, record) => sum + sizeOf(record), 0) <= 2 * BATCH_BYTES) {
       try {
         const batch = batchOf(records, this.compression);
@@ -150,8 +150,9 @@ export class Transaction {
       result = await work(transaction);
       transaction.isOver = true;
       if (transaction.accepted.size > 0) await awaitOutput([...transaction.accepted.values()], connection.ledger);
+      const handle = await staging.flush();
       deadline = connection.deadline();
-      queueReceipts = await transaction.hold(connection, await staging.flush(deadline), deadline);
+      queueReceipts = await transaction.hold(connection, handle, deadline);
     } catch (error) {
       transaction.isOver = true;
       // If the abort fails, the deadline does the same.

@@ -169,6 +169,15 @@ test('a transaction stages one batch for each named partition', async () => {
   );
 });
 
+test('each write of a transaction has a deadline of its own, and so has the commit', async (context) => {
+  await client.createTopic('wide', { partitions: 3 });
+  const deadline = await client.transaction(async (transaction) => {
+    for (const partition of range(3)) await transaction.send('wide', '', { partition });
+    return context.mock.method(transaction.staging.connection, 'deadline');
+  });
+  assert.ok(deadline.mock.callCount() >= 4);
+});
+
 test('named and routed records of a transaction keep their order', async () => {
   await client.createTopic('mixed', { partitions: 1 });
   await client.transaction(async (transaction) => {
