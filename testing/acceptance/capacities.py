@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reaches each capacity that a release's manual states, on a new broker with that release's default heap. docs/checks.md has the table."""
+"""Reaches each capacity that a release's manual states, on a new broker with that release's default heap.
+
+docs/contributing/checks.md has the table.
+"""
 
 import argparse
 import collections

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Debezium and Iceberg's sink run with the recipes of docs/kafka-programs.md, word for word, while a broker is killed."""
+"""Debezium and Iceberg's sink run with the recipes of docs/kafka.md, word for word, while a broker is killed."""
 
 import argparse
 import contextlib

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the recipes and the table of versions in docs/kafka-programs.md."""
+"""Reads the recipes and the table of versions in docs/kafka.md."""
 
 import re
 import textwrap
 
 from cluster import TOP, demand
 
-PAGE = TOP / "docs/kafka-programs.md"
+PAGE = TOP / "docs/kafka.md"
 
 
 def section(heading: str) -> str:
-    return PAGE.read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return PAGE.read_text().partition(f"\n### {heading}\n")[2].partition("\n#")[0]
 
 
 def blocks(heading: str, count: int) -> list[str]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table in docs/kafka-programs.md names the versions that the parts run."""
+"""The table in docs/kafka.md names the versions that the parts run."""
 
 import json
 

@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * What released versions derived from their logs, this one derives too: else its replicas would
  * differ from theirs, and metadata that are replayed from their first entry would have another
- * past. If this fails, a rule of applying was changed, or a default; see docs/compatibility.md.
+ * past. If this fails, a rule of applying was changed, or a default; see
+ * docs/contributing/compatibility.md.
  */
 @Tag("integration")
 class ReleasedLogsTest {

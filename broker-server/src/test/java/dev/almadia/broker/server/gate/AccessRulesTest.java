@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AccessRulesTest {
-  private static final Path PAGE = Path.of("../docs/access-rpcs.md");
+  private static final Path PAGE = Path.of("../docs/api.md");
   private static final String TABLE_START = "| RPC | needs | roles |\n|---|---|---|\n";
 
   @Test

@@ -158,7 +158,9 @@ class ManualTest {
 
   private static List<Path> pages() throws IOException {
     Set<Path> pages = new TreeSet<>();
-    List<Path> folders = new ArrayList<>(List.of(TOP, TOP.resolve("docs/benchmarks")));
+    List<Path> folders =
+        new ArrayList<>(
+            List.of(TOP, TOP.resolve("docs/benchmarks"), TOP.resolve("docs/contributing")));
     for (Path parent : List.of(TOP, TOP.resolve("clients"), TOP.resolve("testing"))) {
       try (Stream<Path> modules = Files.list(parent).filter(Files::isDirectory)) {
         modules.forEach(module -> folders.addAll(List.of(module, module.resolve("design"))));
