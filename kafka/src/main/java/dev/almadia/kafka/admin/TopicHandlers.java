@@ -320,7 +320,7 @@ final class TopicHandlers {
                 throw new InvalidRequestException("Duplicate topic name.");
               }
               return growOne(context, topic, request.validateOnly())
-                  .thenApply(updated -> {
+                  .thenApply(_ -> {
                     if (!request.validateOnly()) {
                       grown.add(topic.name());
                     }

@@ -45,7 +45,7 @@ final class OpenReplica {
   private boolean isWanted;
   private boolean awaitsRoom;
   private boolean awaitsRollForWaste;
-  private boolean yieldsToWriters;
+  private RollRules.Wait wait = RollRules.Wait.NEVER;
   private int runningRolls;
 
   /** The end of the last segment that this replica has made. It may not be listed yet. */
@@ -75,8 +75,8 @@ final class OpenReplica {
     return awaitsRollForWaste || runningRolls > 0 || !segments.isEmpty();
   }
 
-  boolean yieldsToWriters() {
-    return yieldsToWriters;
+  RollRules.Wait waits() {
+    return wait;
   }
 
   /** Whether it has no state worth keeping. */
@@ -91,12 +91,18 @@ final class OpenReplica {
   /** Whether new batches reach an open segment from memory. */
   boolean isCaughtUp() {
     return behindNanos == NONE
-        && (segments.isEmpty() ? isWanted && runningRolls > 0 : !segments.getLast().roll.isFull());
+        && (segments.isEmpty()
+            ? isWanted && runningRolls > 0 && partition.applied().isOn()
+            : !segments.getLast().roll.isFull());
   }
 
-  /** Whether it has been behind for at most this long. */
-  boolean isBehind(long nanosMax) {
-    return behindNanos != NONE && work.broker.nanoTime() - behindNanos <= nanosMax;
+  boolean isBehind() {
+    return behindNanos != NONE;
+  }
+
+  /** For how long a replica that is behind has been so. */
+  long nanosBehind(long nowNanos) {
+    return nowNanos - behindNanos;
   }
 
   /** Null if the replica is gone, or has begun another life. */
@@ -154,7 +160,7 @@ final class OpenReplica {
     }
     awaitsRollForWaste = rules.awaitsRollForWaste(log, list.segments().size());
     isWanted = rules.wantsOpenSegment(log);
-    yieldsToWriters = rules.yieldsToWriters(log);
+    wait = rules.waitOf(log);
     head = segments.peekFirst();
     if (!isWanted && head != null && rules.isOnTrial(head.roll.isFull(), waitedMs(head))) {
       discard();

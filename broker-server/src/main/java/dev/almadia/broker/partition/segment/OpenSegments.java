@@ -14,6 +14,7 @@ import dev.almadia.raft.shard.GroupView;
 import dev.almadia.raft.store.RollingGroups;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * bounds. It tells the store which logs are about to be rolled. Thread of the segments only.
  */
 final class OpenSegments {
-  /** A replica that has been behind for longer catches up only while the journal is not busy. */
+  /** After this time, a replica that waits for writers catches up only if they are not busy. */
   private static final long BEHIND_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
   private final SegmentWork work;
@@ -149,7 +150,7 @@ final class OpenSegments {
   }
 
   private void drain(OpenReplica replica) {
-    if (journal.saturatesMachine() && replica.yieldsToWriters()) {
+    if (journal.saturatesMachine() && replica.waits() == RollRules.Wait.FOR_WRITERS) {
       replica.fallBehind();
     } else {
       replica.drain();
@@ -182,19 +183,28 @@ final class OpenSegments {
     return replica == null ? 0 : replica.catchUp();
   }
 
+  /** The last to fall behind goes first, or one that never catches up would hold up all others. */
   private @Nullable OpenReplica nextBehind() {
-    return replicas.values().stream().filter(this::mayCatchUp).findFirst().orElse(null);
+    long nowNanos = work.broker.nanoTime();
+    return replicas.values().stream()
+        .filter(replica -> replica.isBehind() && mayCatchUp(replica, nowNanos))
+        .min(Comparator.comparingLong(replica -> replica.nanosBehind(nowNanos)))
+        .orElse(null);
   }
 
-  private boolean mayCatchUp(OpenReplica replica) {
-    return (replica.yieldsToWriters() && journal.isBusy())
-        ? !journal.strainsMachine() && replica.isBehind(BEHIND_NANOS_MAX)
-        : replica.isBehind(Long.MAX_VALUE);
+  private boolean mayCatchUp(OpenReplica replica, long nowNanos) {
+    return switch (replica.waits()) {
+      case NEVER -> true;
+      case FOR_SLOW_DISK -> !journal.strainsDisk();
+      case FOR_WRITERS ->
+          !journal.isBusy()
+              || (!journal.strainsMachine() && replica.nanosBehind(nowNanos) <= BEHIND_NANOS_MAX);
+    };
   }
 
   /**
-   * The payloads of a replica that is behind go into RocksDB. Its catching up then reads them from
-   * memory or in a row, and not scattered from the journal.
+   * The small payloads of a replica that is behind go into RocksDB. Its catching up then reads them
+   * from memory or in a row, and not scattered from the journal.
    */
   private void tellStore() {
     work.partitions.setRolling(

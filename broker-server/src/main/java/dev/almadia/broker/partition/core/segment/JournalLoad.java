@@ -42,6 +42,7 @@ public final class JournalLoad {
   /** Whether the last turn was slow, or the writers keep the machine. */
   private boolean isSlow;
 
+  private boolean isDiskSlow;
   private double multiple;
 
   /**
@@ -70,8 +71,8 @@ public final class JournalLoad {
       long allSlowRoundNanos,
       double processorLoad) {
     long nanos = Math.max(1, nowNanos - turnNanos);
-    boolean isSlowTurn =
-        allSlowRoundNanos - slowRoundNanos > nanos / 2 || processorLoad > PROCESSOR_LOAD_MAX;
+    isDiskSlow = allSlowRoundNanos - slowRoundNanos > nanos / 2;
+    boolean isSlowTurn = isDiskSlow || processorLoad > PROCESSOR_LOAD_MAX;
     writerRates[nextRate] = (double) bytes / nanos;
     nextRate = (nextRate + 1) % STEADY_TURNS;
     if (isSlowTurn && !carriesBoth((double) (allSegmentBytes - segmentBytes) / nanos)) {
@@ -112,6 +113,11 @@ public final class JournalLoad {
   /** Whether the machine has nothing to spare, so that no open segment should catch up. */
   public boolean strainsMachine() {
     return isSlow && isBusy();
+  }
+
+  /** Whether the disk had nothing to spare in the last turn. */
+  public boolean strainsDisk() {
+    return isDiskSlow && isBusy();
   }
 
   /** Whether the writers need the whole machine, so that open segments should not be written. */

@@ -51,6 +51,16 @@ public record RollRules(TopicConfig config, SegmentLimits limits) {
     }
   }
 
+  /** When an open segment leaves the machine to busy writers. */
+  public enum Wait {
+    NEVER,
+
+    /** It is always written from memory, but does not catch up while the disk is slow. */
+    FOR_SLOW_DISK,
+
+    FOR_WRITERS
+  }
+
   /** Fewer bytes say nothing about a partition's rate; 256 KiB. */
   public static long measuredBytes(SegmentLimits limits) {
     return limits.bytes() / 512;
@@ -102,13 +112,20 @@ public record RollRules(TopicConfig config, SegmentLimits limits) {
     return !isFull && waitedMs < TRIAL_MS;
   }
 
+  /** The rolls of a tiered topic never wait, so a wait would only add a read of each byte. */
+  public Wait waitOf(Unrolled log) {
+    if (TopicTiering.isOn(config)) {
+      return Wait.NEVER;
+    }
+    return staysInJournal(log) ? Wait.FOR_WRITERS : Wait.FOR_SLOW_DISK;
+  }
+
   /**
-   * Whether an open segment waits for busy writers. The rolls of a tiered topic never do, so a wait
-   * would only add a read of each byte. Batches below 12 KiB would go into RocksDB meanwhile, which
-   * costs the writers more than the segment does.
+   * The store keeps batches from 12 KiB on in its journal, also while their open segment waits. It
+   * would put smaller ones into RocksDB, which costs the writers as much as the segment.
    */
-  public boolean yieldsToWriters(Unrolled log) {
-    return !TopicTiering.isOn(config) && log.bytes() / log.entries() >= limits.stepBytes() / 64L * 3;
+  private boolean staysInJournal(Unrolled log) {
+    return log.bytes() / log.entries() >= limits.stepBytes() / 64L * 3;
   }
 
   /** Whether open segments can hold all of it. Rolls from the log shorten a longer one. */

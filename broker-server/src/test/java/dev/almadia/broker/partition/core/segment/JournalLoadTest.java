@@ -46,6 +46,19 @@ class JournalLoadTest {
   }
 
   @Test
+  void onlySlowRoundsOfBusyWritersInTheLastTurnStrainTheDisk() {
+    processorLoad = 1;
+    second(RATE, 0);
+    assertThat(load.strainsDisk()).isFalse();
+    second(RATE, 600);
+    assertThat(load.strainsDisk()).isTrue();
+    second(RATE, 0);
+    assertThat(load.strainsDisk()).isFalse();
+    second(25, 600);
+    assertThat(load.strainsDisk()).isFalse();
+  }
+
+  @Test
   void fullProcessorsAreSaturatedAboveAQuarterOfTheRateThoughTheDiskIsFast() {
     processorLoad = 0.89;
     second(60, 0);

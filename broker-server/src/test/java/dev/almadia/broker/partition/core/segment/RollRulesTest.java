@@ -55,16 +55,18 @@ class RollRulesTest {
 
   @Test
   void theOpenSegmentOfATieredTopicNeverWaitsForWriters() {
-    assertThat(rules().yieldsToWriters(log(FULL, LARGE, 1))).isTrue();
+    assertThat(rules().waitOf(log(FULL, LARGE, 1))).isEqualTo(RollRules.Wait.FOR_WRITERS);
     config.setTiering(Tiering.TIERING_ON);
-    assertThat(rules().yieldsToWriters(log(FULL, LARGE, 1))).isFalse();
+    assertThat(rules().waitOf(log(FULL, LARGE, 1))).isEqualTo(RollRules.Wait.NEVER);
   }
 
   @Test
   void anOpenSegmentWaitsForWritersOnlyIfTheStoreKeepsItsBatchesInTheJournal() {
     int keptBytes = 12 << 10;
-    assertThat(rules().yieldsToWriters(log(100L * keptBytes, keptBytes, 1))).isTrue();
-    assertThat(rules().yieldsToWriters(log(100L * keptBytes, keptBytes / 100 * 99, 1))).isFalse();
+    assertThat(rules().waitOf(log(100L * keptBytes, keptBytes, 1)))
+        .isEqualTo(RollRules.Wait.FOR_WRITERS);
+    assertThat(rules().waitOf(log(100L * keptBytes, keptBytes / 100 * 99, 1)))
+        .isEqualTo(RollRules.Wait.FOR_SLOW_DISK);
   }
 
   @Test
