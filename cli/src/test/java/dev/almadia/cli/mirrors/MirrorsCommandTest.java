@@ -345,26 +345,26 @@ class MirrorsCommandTest {
         .until(() -> target.client.admin().getPartition("few", 0).getLogStartOffset() == 102);
   }
 
-  /**
-   * The topic gets gaps inside a batch, an aborted transaction and a huge gap, and is then adopted.
-   */
   @Test
   void aReadToTheEndSaysThatAnOpenTransactionHoldsRecordsBack() {
-    source.out("topics create held --partitions 1");
+    source.out("topics create late --partitions 1");
     try (var producer =
         new KafkaProducer<>(
-            Map.<String, Object>of("bootstrap.servers", source.kafka, "transactional.id", "held"),
+            Map.<String, Object>of("bootstrap.servers", source.kafka, "transactional.id", "late"),
             new StringSerializer(),
             new StringSerializer())) {
       producer.initTransactions();
       producer.beginTransaction();
-      producer.send(new ProducerRecord<>("held", "open"));
+      producer.send(new ProducerRecord<>("late", "open"));
       producer.flush();
-      assertThat(source.run("consume held --search open").succeeds().err()).contains("held back");
+      assertThat(source.run("consume late --search open").succeeds().err()).contains("held back");
       producer.abortTransaction();
     }
   }
 
+  /**
+   * The topic gets gaps inside a batch, an aborted transaction and a huge gap, and is then adopted.
+   */
   @Test
   void everyReaderPassesGapsInTheLogInSegmentsAndAfterARestore() {
     source.out(
