@@ -36,10 +36,8 @@ final class RecordCsv implements RecordOutput.Form {
   private static final Pattern NEEDS_APOSTROPHE =
       Pattern.compile(
           "[=+@＝＋－＠.('\\p{Z}\\p{C}\\p{Nd}\\p{Sc}-]|(?:true|false)\\z"
-              + "|(?=.{0,40}\\z)(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec).*\\p{Nd}",
+              + "|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(?=.{0,37}\\z).*\\p{Nd}",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
-
-  private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}&&[^\\t\\n]]");
 
   /**
    * A spreadsheet that splits at semicolons ignores the quotes, so a cell begins after each
@@ -102,9 +100,15 @@ final class RecordCsv implements RecordOutput.Form {
   }
 
   private static boolean fitsInCell(String text) {
-    return !text.startsWith(BASE64)
-        && !CONTROL.matcher(text).find()
-        && !INNER_FORMULA.matcher(text).find();
+    boolean mayBeSplit = false;
+    for (int i = 0; i < text.length(); i++) {
+      char next = text.charAt(i);
+      if (Character.isISOControl(next) && next != '\t' && next != '\n') {
+        return false;
+      }
+      mayBeSplit |= next == ';' || next == '\n';
+    }
+    return !text.startsWith(BASE64) && !(mayBeSplit && INNER_FORMULA.matcher(text).find());
   }
 
   private static String text(String text) {

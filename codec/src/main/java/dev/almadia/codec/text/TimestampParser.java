@@ -42,6 +42,9 @@ public final class TimestampParser {
   private static final Pattern COUNT = Pattern.compile("[1-9]\\d{9}(?:\\.\\d+|(?:\\d{3}){0,3})");
 
   private static final Pattern NUMBER = Pattern.compile("[-+]?\\d+(?:[.,]\\d+)?(?:[eE][-+]?\\d+)?");
+  private static final Pattern INTEGER = Pattern.compile("-?[0-9]+");
+  private static final Pattern SECONDS_OR_MILLIS = Pattern.compile("\\d{10}|\\d{13}");
+  private static final Pattern SPACES = Pattern.compile("[\\p{Z}\\t]+");
   private static final int MILLIS_DIGITS = 13;
 
   /** This is 9999-12-31T23:59:59.999Z. */
@@ -60,7 +63,7 @@ public final class TimestampParser {
    */
   public static Instant parse(String text, @Nullable ZoneId zone) {
     String plain = plain(text);
-    if (plain.matches("\\d{10}|\\d{13}")) {
+    if (SECONDS_OR_MILLIS.matcher(plain).matches()) {
       // Until 2286 seconds have ten digits, and milliseconds thirteen.
       long number = Long.parseLong(plain);
       return plain.length() == 10 ? Instant.ofEpochSecond(number) : Instant.ofEpochMilli(number);
@@ -70,7 +73,7 @@ public final class TimestampParser {
 
   /** Times that were copied from a page or a spreadsheet have spaces that do not break. */
   private static String plain(String text) {
-    return text.replaceAll("[\\p{Z}\\t]+", " ").strip();
+    return SPACES.matcher(text).replaceAll(" ").strip();
   }
 
   private static Instant parseTime(String plain, @Nullable ZoneId zone, String zoneAdvice) {
@@ -89,7 +92,7 @@ public final class TimestampParser {
    */
   public static long ofRecord(String text) {
     try {
-      return text.matches("-?[0-9]+") ? millis(text) : parse(text, null).toEpochMilli();
+      return INTEGER.matcher(text).matches() ? millis(text) : parse(text, null).toEpochMilli();
     } catch (ArithmeticException e) {
       throw wrong(text, "is too far from today; write it like " + RIGHT_FORM);
     }
