@@ -5,6 +5,7 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import dev.almadia.codec.text.JsonBuffer;
 import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.FieldType.Form;
 import java.io.IOException;
@@ -62,9 +63,16 @@ public record CsvCells(
     return valueSchema != null && valueSchema.typeOf(column).isDeclared();
   }
 
-  /** The JSON of one field of the value; null to leave it out, so that it gets its default. */
-  @Nullable String field(String column, String cell) {
-    return json(cell, valueSchema == null ? FieldType.UNKNOWN : valueSchema.typeOf(column));
+  /**
+   * Appends one field of the value, and a comma. A field that is to get its default is left out.
+   */
+  void addField(String column, String cell, JsonBuffer value) {
+    FieldType type = valueSchema == null ? FieldType.UNKNOWN : valueSchema.typeOf(column);
+    if (isText(cell, type)) {
+      value.string(column).syntax(':').string(cell).syntax(',');
+    } else if (typed(cell, type) instanceof String json) {
+      value.string(column).syntax(':').json(json).syntax(',');
+    }
   }
 
   /** A column of whole keys or values may hold their JSON already. */
@@ -79,21 +87,23 @@ public record CsvCells(
           case NUMBER -> type.takes(Form.STRING) && takesNumbers(type);
           case NAME, END_ARRAY, END_OBJECT, END_DOCUMENT -> false;
         };
-    String json = isDocument ? cell : json(cell, type);
+    String json = isDocument ? cell : isText(cell, type) ? quoted(cell) : typed(cell, type);
     if (json == null) {
       throw new IllegalArgumentException("is empty, but the schema needs a value");
     }
     return json;
   }
 
-  private @Nullable String json(String cell, FieldType type) {
-    String bare = cell.strip();
-    // The broker says best what is wrong with a field that the schema lacks.
-    if (type.forms().isEmpty()
+  /** A field that the schema lacks is text too, because the broker says best what is wrong. */
+  private static boolean isText(String cell, FieldType type) {
+    return type.forms().isEmpty()
         || type.takes(Form.EMPTY_STRING)
-        || (type.takes(Form.STRING) && !cell.isEmpty())) {
-      return quoted(cell);
-    }
+        || (type.takes(Form.STRING) && !cell.isEmpty());
+  }
+
+  /** The JSON of a cell that does not stay text; null if it is empty, and cannot be null. */
+  private @Nullable String typed(String cell, FieldType type) {
+    String bare = cell.strip();
     if (bare.isEmpty() || (bare.equalsIgnoreCase("null") && type.takes(Form.NULL))) {
       return type.takes(Form.NULL) ? "null" : null;
     }

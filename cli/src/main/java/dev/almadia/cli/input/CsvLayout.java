@@ -137,8 +137,17 @@ public record CsvLayout(
 
   /** Whether a line has so many columns; empty ones behind the last do not count. */
   static boolean fits(List<String> cells, int columns) {
-    return cells.size() >= columns
-        && cells.subList(columns, cells.size()).stream().allMatch(String::isBlank);
+    return cells.size() >= columns && !hasText(cells, columns);
+  }
+
+  /** Whether a cell from this column on is not blank. */
+  static boolean hasText(List<String> cells, int fromColumn) {
+    for (int column = fromColumn; column < cells.size(); column++) {
+      if (!cells.get(column).isBlank()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static Guess best(List<Guess> guesses) throws BadInputException {
@@ -261,7 +270,7 @@ public record CsvLayout(
     boolean isWhole = isAll || head.endsWith("\n") || head.endsWith("\r");
     try (CsvReader<CsvRecord> reader = open(new StringReader(head), separator, true, false)) {
       for (CsvRecord row : reader) {
-        if (row.getFields().stream().anyMatch(cell -> !cell.isBlank())) {
+        if (hasText(row.getFields(), 0)) {
           rows.add(new Row(row.getStartingLineNumber(), row.getFields()));
         }
       }

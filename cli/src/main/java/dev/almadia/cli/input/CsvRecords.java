@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.cli.input;
 
-import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvRecord;
 import dev.almadia.cli.common.Errors;
 import dev.almadia.codec.text.BadInputException;
+import dev.almadia.codec.text.JsonBuffer;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.codec.text.TextReader;
 import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.time.ZoneId;
 import java.util.HashSet;
@@ -42,6 +41,10 @@ public final class CsvRecords implements RecordInput {
   private final @Nullable String valueName;
   private final Consumer<String> notes;
   private final LineWarnings remarks;
+
+  /** The value of the present row, if no column is the value. */
+  private final JsonBuffer object = new JsonBuffer();
+
   private CsvCells types = CsvCells.TEXT;
   private @Nullable String timestampName;
   private int timestampColumn = -1;
@@ -101,7 +104,7 @@ public final class CsvRecords implements RecordInput {
       for (text.beginRecord(); known.iterator().hasNext(); text.beginRecord()) {
         CsvRecord row = known.iterator().next();
         boolean isData = row.getStartingLineNumber() > known.table().headerLineNumber();
-        if (isData && row.getFields().stream().anyMatch(cell -> !cell.isBlank())) {
+        if (isData && CsvLayout.hasText(row.getFields(), 0)) {
           return item(known, row);
         }
       }
@@ -169,7 +172,7 @@ public final class CsvRecords implements RecordInput {
     }
   }
 
-  private Item item(Rows known, CsvRecord row) throws IOException {
+  private Item item(Rows known, CsvRecord row) throws BadInputException {
     List<String> names = known.table().names();
     List<String> cells = row.getFields();
     long lineNumber = row.getStartingLineNumber();
@@ -187,15 +190,16 @@ public final class CsvRecords implements RecordInput {
         throw new BadInputException(lineNumber, "timestamp " + e.getMessage(), text.isOpen());
       }
     }
-    StringWriter value = new StringWriter();
-    JsonWriter fields = new JsonWriter(value).beginObject();
+    if (known.value() < 0) {
+      object.syntax('{');
+    }
     int empty = 0;
     for (int i = 0; i < names.size(); i++) {
       String cell = cells.get(i);
       empty += cell.isBlank() ? 1 : 0;
       if (i == 0 || !names.get(i).isEmpty()) {
         try {
-          put(known, i, cell, record, fields);
+          put(known, i, cell, record);
         } catch (IllegalArgumentException e) {
           throw new BadInputException(
               lineNumber,
@@ -219,8 +223,7 @@ public final class CsvRecords implements RecordInput {
       }
     }
     if (known.value() < 0) {
-      fields.endObject();
-      record.setValue(ByteString.copyFromUtf8(value.toString()));
+      record.setValue(object.close('}').takeByteString());
     }
     if (record.hasKey() && cells.get(known.key()).isEmpty()) {
       remarks.add(lineNumber, "its key is empty");
@@ -232,8 +235,7 @@ public final class CsvRecords implements RecordInput {
     return new Item(record.build(), null, null, lineNumber, text.isOpen());
   }
 
-  private void put(Rows known, int column, String cell, Record.Builder record, JsonWriter fields)
-      throws IOException {
+  private void put(Rows known, int column, String cell, Record.Builder record) {
     String title = known.fields().get(column);
     // The row numbers of a data frame have no name.
     String name = title.isEmpty() ? "column1" : title;
@@ -245,10 +247,7 @@ public final class CsvRecords implements RecordInput {
       record.addHeaders(Header.newBuilder().setKey(name).setValue(ByteString.copyFromUtf8(cell)));
     }
     if (known.value() < 0 && (column != known.key() || types.isField(name))) {
-      String json = types.field(name, cell);
-      if (json != null) {
-        fields.name(name).jsonValue(json);
-      }
+      types.addField(name, cell, object);
     }
   }
 

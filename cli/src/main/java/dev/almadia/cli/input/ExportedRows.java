@@ -10,9 +10,7 @@ import dev.almadia.codec.text.TextReader;
 import dev.almadia.codec.text.TimestampParser;
 import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -127,10 +125,9 @@ final class ExportedRows {
   }
 
   private static List<Header> headersOf(String json) {
-    byte[] object = ("{\"headers\":" + json + "}").getBytes(StandardCharsets.UTF_8);
+    ByteString object = ByteString.copyFromUtf8("{\"headers\":" + json + "}");
     try {
-      RecordInput.Item item =
-          new JsonRecords(new TextReader(new ByteArrayInputStream(object))).next();
+      RecordInput.Item item = new JsonRecords(new TextReader(object)).next();
       return item == null ? List.of() : item.record().getHeadersList();
     } catch (IOException e) {
       throw new IllegalArgumentException(e.getMessage(), e);

@@ -172,6 +172,21 @@ class RecordInputTest {
         .hasMessageContaining("comment");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "{}",
+        "[]",
+        "[[],{},[{}],[[1],2]]",
+        "{'a':{},'b':[],'c':{'d':null},',':',','e':[',']}",
+        "[-0.10,1E400,true,false,null,'']",
+        "{'ü\\n':'😀\\u0001\\'\\\\'}"
+      })
+  void aValueLosesOnlyItsSpaces(String compact) throws IOException {
+    String spaced = compact.replaceAll("[\\[\\]{}:]", " $0\n").replace('\'', '"');
+    assertThat(json("{\"value\":" + spaced + "}")).containsExactly("null=" + compact);
+  }
+
   @Test
   void nothingOfAnObjectIsLost() throws IOException {
     assertThat(json("{\"value\":\"v\",\"headers\":{\"tag\":\"a\",\"tag\":\"b\",\"n\":null}}"))
@@ -203,6 +218,8 @@ class RecordInputTest {
         "{'headers':[{'key':'a','val':1}]} | not 'val'",
         "{'value':'\\ud83d'}              | unpaired surrogate",
         "{'value':{'a':'\\ude00 '}}       | unpaired surrogate",
+        "{'value':{'\\ud83d':1}}           | unpaired surrogate",
+        "{'headers':{'\\ud83d':'a'}}       | unpaired surrogate",
         "{'value':'a',}                   | not JSON near column 15",
         "{'value':'a' 'key':'b'}          | not JSON near column 15 (unterminated object)",
         "{'value':'a'                     | the input ends within it",

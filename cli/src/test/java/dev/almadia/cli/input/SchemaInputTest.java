@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.ByteString;
+import dev.almadia.codec.text.JsonBuffer;
 import dev.almadia.codec.text.RecordInput;
 import dev.almadia.schemas.FieldType;
 import dev.almadia.schemas.ParsedSchema;
@@ -59,9 +60,14 @@ class SchemaInputTest {
 
   /** What a reader gets for a cell. */
   private static String stored(ParsedSchema schema, String cell) throws Exception {
-    String json = new CsvCells(null, types(schema), false).field("v", cell);
-    ByteString bytes = schema.encode(json == null ? "{}" : "{\"v\":" + json + "}", List.of());
-    return schema.decode(bytes, List.of()).replace('"', '\'');
+    String json = object(new CsvCells(null, types(schema), false), cell);
+    return schema.decode(schema.encode(json, List.of()), List.of()).replace('"', '\'');
+  }
+
+  private static String object(CsvCells cells, String cell) {
+    JsonBuffer object = new JsonBuffer().syntax('{');
+    cells.addField("v", cell, object);
+    return object.close('}').takeByteString().toStringUtf8();
   }
 
   private static List<String> documents(ParsedSchema schema, String text) throws IOException {
@@ -127,8 +133,8 @@ class SchemaInputTest {
   @Test
   void aDecimalCommaIsNeverGuessed() throws Exception {
     CsvCells commas = new CsvCells(null, types(avro("'double'")), true);
-    assertThat(commas.field("v", "1,234")).isEqualTo("1.234");
-    assertThatThrownBy(() -> commas.field("v", "1.234")).hasMessageContaining("1234,5");
+    assertThat(object(commas, "1,234")).isEqualTo("{\"v\":1.234}");
+    assertThatThrownBy(() -> object(commas, "1.234")).hasMessageContaining("1234,5");
     assertThatThrownBy(() -> stored(avro("'double'"), "1,234"))
         .hasMessageContaining("--decimal-comma");
   }

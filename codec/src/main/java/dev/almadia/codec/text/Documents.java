@@ -79,10 +79,10 @@ public final class Documents {
     }
   }
 
-  private static String compact(String text) throws IOException {
+  private static ByteString compact(String text) throws IOException {
     JsonReader json = new JsonReader(new StringReader(text));
     json.setStrictness(Strictness.STRICT);
-    String compact = JsonRecords.compact(json);
-    return json.peek() == JsonToken.END_DOCUMENT ? compact : text;
+    ByteString compact = JsonRecords.compact(json, new JsonBuffer());
+    return json.peek() == JsonToken.END_DOCUMENT ? compact : ByteString.copyFromUtf8(text);
   }
 }

@@ -3,6 +3,7 @@ package dev.almadia.codec.text;
 
 import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
@@ -11,7 +12,7 @@ import java.util.function.UnaryOperator;
  * Collects JSON in UTF-8. It copies printable ASCII without making a string of it, and leaves all
  * other text to Gson. One thread.
  */
-final class JsonBuffer {
+public final class JsonBuffer {
   private static final int KEPT_BYTES = 1 << 10;
   private static final byte DEL = 0x7f;
 
@@ -22,6 +23,10 @@ final class JsonBuffer {
 
   private byte[] bytes = kept;
   private int size;
+
+  public JsonBuffer() {
+    this(UnaryOperator.identity());
+  }
 
   /** The escape may change any character but printable ASCII. */
   JsonBuffer(UnaryOperator<String> escape) {
@@ -37,12 +42,19 @@ final class JsonBuffer {
     return this;
   }
 
+  /** Appends a bracket, a colon or a comma. */
+  public JsonBuffer syntax(char mark) {
+    reserve(1);
+    bytes[size++] = (byte) mark;
+    return this;
+  }
+
   JsonBuffer number(long number) {
     return ascii(Long.toString(number));
   }
 
   /** Appends text that is JSON already. */
-  JsonBuffer json(String json) {
+  public JsonBuffer json(String json) {
     byte[] encoded = escape.apply(json).getBytes(StandardCharsets.UTF_8);
     reserve(encoded.length);
     System.arraycopy(encoded, 0, bytes, size, encoded.length);
@@ -50,7 +62,7 @@ final class JsonBuffer {
     return this;
   }
 
-  JsonBuffer string(String text) {
+  public JsonBuffer string(String text) {
     return maybeAsciiString(text.getBytes(StandardCharsets.UTF_8))
         ? this
         : json(new JsonPrimitive(text).toString());
@@ -87,6 +99,11 @@ final class JsonBuffer {
     return true;
   }
 
+  /** Appends a closing bracket. It takes the place of a comma behind the last member. */
+  public JsonBuffer close(char bracket) {
+    return drop(bytes[size - 1] == ',' ? 1 : 0).syntax(bracket);
+  }
+
   /** Removes the last bytes. */
   JsonBuffer drop(int count) {
     size -= count;
@@ -99,6 +116,11 @@ final class JsonBuffer {
     bytes = kept;
     size = 0;
     return taken;
+  }
+
+  /** As {@link #take}. */
+  public ByteString takeByteString() {
+    return UnsafeByteOperations.unsafeWrap(take());
   }
 
   private void reserve(int count) {

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec.text;
 
-import com.google.gson.JsonPrimitive;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
-import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.DocumentOrigin;
@@ -13,7 +11,6 @@ import dev.almadia.v1.Header;
 import dev.almadia.v1.Record;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,6 +57,7 @@ public final class JsonRecords implements RecordInput {
           "decodeError");
 
   private static final String BASE64 = "Base64";
+  private static final ByteString NULL = ByteString.copyFromUtf8("null");
 
   private static final Pattern END_SUMMARY =
       Pattern.compile(
@@ -71,6 +69,7 @@ public final class JsonRecords implements RecordInput {
   private final TextReader text;
   private final JsonReader json;
   private final String unknownFieldAdvice;
+  private final JsonBuffer buffer = new JsonBuffer();
   private final CopiedIds copiedIds = new CopiedIds();
   private boolean isInArray;
   private long headersRead;
@@ -229,7 +228,7 @@ public final class JsonRecords implements RecordInput {
   /** What an object says about its key or value. */
   private static final class Part {
     final DocumentOrigin.Builder origin = DocumentOrigin.newBuilder();
-    @Nullable String text;
+    @Nullable ByteString content;
     boolean isString;
   }
 
@@ -288,8 +287,8 @@ public final class JsonRecords implements RecordInput {
 
     private void complete(String field, Part part, boolean isDecoded) {
       // A schema may allow null. Only its id tells that from a tombstone or a missing key.
-      String content =
-          isDecoded && nulls.contains(field) && !seen.contains(field) ? "null" : part.text;
+      ByteString content =
+          isDecoded && nulls.contains(field) && !seen.contains(field) ? NULL : part.content;
       if (content == null) {
         return;
       }
@@ -297,7 +296,9 @@ public final class JsonRecords implements RecordInput {
       boolean isDocument =
           documentFields.contains(field) || (isKey && isDecoded && !documentFields.isEmpty());
       ByteString bytes =
-          utf8Of(isDocument && part.isString ? new JsonPrimitive(content).toString() : content);
+          isDocument && part.isString
+              ? buffer.string(content.toStringUtf8()).takeByteString()
+              : content;
       if (isDocument) {
         documentsRead.put(field, part.origin.build());
       }
@@ -312,7 +313,7 @@ public final class JsonRecords implements RecordInput {
 
     /** Any other object with the field 'end' is refused, so that no event is dropped. */
     private void skipEndLine() throws IOException {
-      if (!END_SUMMARY.matcher(compact(json)).matches() || json.hasNext()) {
+      if (!END_SUMMARY.matcher(compact(json, buffer).toStringUtf8()).matches() || json.hasNext()) {
         known("end");
       }
       json.endObject();
@@ -432,7 +433,7 @@ public final class JsonRecords implements RecordInput {
 
     private Header header(String name, ByteString value) {
       onHeader.run();
-      return Header.newBuilder().setKeyBytes(utf8Of(name)).setValue(value).build();
+      return Header.newBuilder().setKey(name).setValue(value).build();
     }
 
     private ByteString nullable() throws IOException {
@@ -453,75 +454,56 @@ public final class JsonRecords implements RecordInput {
 
     private void readContent(Part part) throws IOException {
       part.isString = json.peek() == JsonToken.STRING;
-      part.text = part.isString ? json.nextString() : compact(json);
+      part.content = content();
     }
 
-    /** Text as it is; anything else as its compact JSON. */
+    /**
+     * Text as it is; anything else as its compact JSON. A strict parser refuses half a surrogate
+     * pair, so all text has bytes.
+     */
     private ByteString content() throws IOException {
-      return utf8Of(json.peek() == JsonToken.STRING ? json.nextString() : compact(json));
+      return json.peek() == JsonToken.STRING
+          ? ByteString.copyFromUtf8(json.nextString())
+          : compact(json, buffer);
     }
   }
 
   /** The next value without spaces. All of its tokens are kept, also names that come twice. */
-  static String compact(JsonReader json) throws IOException {
-    StringWriter compact = new StringWriter();
-    JsonWriter out = new JsonWriter(compact);
+  static ByteString compact(JsonReader json, JsonBuffer out) throws IOException {
     int depth = 0;
     do {
       switch (json.peek()) {
         case BEGIN_OBJECT -> {
           json.beginObject();
-          out.beginObject();
+          out.syntax('{');
           depth++;
         }
         case END_OBJECT -> {
           json.endObject();
-          out.endObject();
+          out.close('}').syntax(',');
           depth--;
         }
         case BEGIN_ARRAY -> {
           json.beginArray();
-          out.beginArray();
+          out.syntax('[');
           depth++;
         }
         case END_ARRAY -> {
           json.endArray();
-          out.endArray();
+          out.close(']').syntax(',');
           depth--;
         }
-        case NAME -> out.name(json.nextName());
-        case STRING -> out.value(json.nextString());
-        case NUMBER -> out.jsonValue(json.nextString());
-        case BOOLEAN -> out.value(json.nextBoolean());
+        case NAME -> out.string(json.nextName()).syntax(':');
+        case STRING -> out.string(json.nextString()).syntax(',');
+        case NUMBER -> out.ascii(json.nextString()).syntax(',');
+        case BOOLEAN -> out.ascii(String.valueOf(json.nextBoolean())).syntax(',');
         case NULL -> {
           json.nextNull();
-          out.nullValue();
+          out.ascii("null,");
         }
         case END_DOCUMENT -> throw new EOFException("End of input");
       }
     } while (depth > 0);
-    out.flush();
-    return compact.toString();
-  }
-
-  /**
-   * The bytes of a text.
-   *
-   * @throws IllegalArgumentException if an escape gave half a surrogate pair, which has no bytes
-   */
-  private static ByteString utf8Of(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (Character.isSurrogate(text.charAt(i))) {
-        if (!Character.isSupplementaryCodePoint(text.codePointAt(i))) {
-          throw new IllegalArgumentException(
-              String.format(
-                  Locale.ROOT,
-                  "\\u%04x is half a surrogate pair, not a character",
-                  (int) text.charAt(i)));
-        }
-        i++;
-      }
-    }
-    return ByteString.copyFromUtf8(text);
+    return out.drop(1).takeByteString();
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec.text;
 
+import com.google.protobuf.ByteString;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +33,7 @@ public final class TextReader extends Reader {
   private final Reader decoder;
 
   /** Holds unread text from position to limit, and only NUL behind it. */
-  private final char[] chars = new char[BUFFER_CHARS];
+  private final char[] chars;
 
   private int position;
   private int limit;
@@ -54,6 +55,16 @@ public final class TextReader extends Reader {
 
   /** Reads text in this encoding. With UTF-8, a byte order mark may still choose UTF-16. */
   public TextReader(InputStream in, Charset encoding) {
+    this(in, encoding, BUFFER_CHARS);
+  }
+
+  /** Reads text that is in memory. A short one gets a short buffer. */
+  public TextReader(ByteString text) {
+    this(text.newInput(), StandardCharsets.UTF_8, Math.min(BUFFER_CHARS, text.size() + 2));
+  }
+
+  private TextReader(InputStream in, Charset encoding, int bufferChars) {
+    this.chars = new char[bufferChars];
     this.decoder =
         encoding.equals(StandardCharsets.UTF_8)
             ? new UnicodeReader(new PromptStart(in))
@@ -168,19 +179,19 @@ public final class TextReader extends Reader {
     if (!fill()) {
       return -1;
     }
-    int count = 0;
-    while (count < length && position < limit) {
-      char c = chars[position];
-      if (last == '\n' || (last == '\r' && c != '\n')) {
-        if (count > 0) {
-          break;
-        }
-        lineNumber++;
-      }
-      position++;
-      last = c;
-      to[offset + count++] = c;
+    if (endsLine(last, chars[position])) {
+      lineNumber++;
     }
+    char[] text = chars;
+    int endMax = position + Math.min(length, limit - position);
+    int end = position + 1;
+    while (end < endMax && !endsLine(text[end - 1], text[end])) {
+      end++;
+    }
+    int count = end - position;
+    System.arraycopy(text, position, to, offset, count);
+    last = text[end - 1];
+    position = end;
     recordChars += count;
     if (recordChars > RECORD_CHARS_MAX) {
       throw new BadInputException(
@@ -190,6 +201,10 @@ public final class TextReader extends Reader {
               + ".0 MiB, more than any broker takes; perhaps a quote is not closed");
     }
     return count;
+  }
+
+  private static boolean endsLine(char one, char next) {
+    return one == '\n' || (one == '\r' && next != '\n');
   }
 
   /** Consumes the buffer, which must not be empty. Only LF ends a line here. */

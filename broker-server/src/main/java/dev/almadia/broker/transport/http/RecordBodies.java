@@ -152,7 +152,7 @@ final class RecordBodies {
    */
   private static ByteString asUtf8(ByteString body) {
     try {
-      return ByteString.readFrom(new TextReader(body.newInput()).asUtf8());
+      return ByteString.readFrom(new TextReader(body).asUtf8());
     } catch (BadInputException e) {
       if (body.substring(0, Math.min(body.size(), HEAD_BYTES)).toStringUtf8().contains("\0")) {
         throw malformed(0, e.problem());
