@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -32,9 +31,6 @@ import org.jspecify.annotations.Nullable;
  * bounds. It tells the store which logs are about to be rolled. Thread of the segments only.
  */
 final class OpenSegments {
-  /** After this time, a replica that waits for writers catches up only if they are not busy. */
-  private static final long BEHIND_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
-
   private final SegmentWork work;
   private final JournalLoad journal;
   private final Map<Long, OpenReplica> replicas = new TreeMap<>();
@@ -150,7 +146,7 @@ final class OpenSegments {
   }
 
   private void drain(OpenReplica replica) {
-    if (journal.saturatesMachine() && replica.waits() == RollRules.Wait.FOR_WRITERS) {
+    if (journal.pauses(replica.waits())) {
       replica.fallBehind();
     } else {
       replica.drain();
@@ -187,19 +183,10 @@ final class OpenSegments {
   private @Nullable OpenReplica nextBehind() {
     long nowNanos = work.broker.nanoTime();
     return replicas.values().stream()
-        .filter(replica -> replica.isBehind() && mayCatchUp(replica, nowNanos))
+        .filter(OpenReplica::isBehind)
+        .filter(replica -> journal.letsCatchUp(replica.waits(), replica.nanosBehind(nowNanos)))
         .min(Comparator.comparingLong(replica -> replica.nanosBehind(nowNanos)))
         .orElse(null);
-  }
-
-  private boolean mayCatchUp(OpenReplica replica, long nowNanos) {
-    return switch (replica.waits()) {
-      case NEVER -> true;
-      case FOR_SLOW_DISK -> !journal.strainsDisk();
-      case FOR_WRITERS ->
-          !journal.isBusy()
-              || (!journal.strainsMachine() && replica.nanosBehind(nowNanos) <= BEHIND_NANOS_MAX);
-    };
   }
 
   /**

@@ -19,6 +19,9 @@ public final class JournalLoad {
 
   private static final long KEPT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
+  /** After this time, a replica that waits for writers catches up only if they are not busy. */
+  private static final long BEHIND_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
+
   /** A slow machine is busy from one part in this many of the rate on. */
   private static final int SLOW_PART = 4;
 
@@ -110,18 +113,32 @@ public final class JournalLoad {
     return multiple > 1;
   }
 
-  /** Whether the machine has nothing to spare, so that no open segment should catch up. */
-  public boolean strainsMachine() {
+  /** Whether an open segment should leave new batches in the log, and catch up later. */
+  public boolean pauses(RollRules.Wait wait) {
+    return wait == RollRules.Wait.FOR_WRITERS && saturatesMachine();
+  }
+
+  /** Whether an open segment that has been behind for so long may read from the log now. */
+  public boolean letsCatchUp(RollRules.Wait wait, long behindNanos) {
+    return switch (wait) {
+      case NEVER -> true;
+      case FOR_SLOW_DISK -> !strainsDisk();
+      case FOR_WRITERS -> !isBusy() || (!strainsMachine() && behindNanos <= BEHIND_NANOS_MAX);
+    };
+  }
+
+  /** Whether the machine has nothing to spare. */
+  boolean strainsMachine() {
     return isSlow && isBusy();
   }
 
   /** Whether the disk had nothing to spare in the last turn. */
-  public boolean strainsDisk() {
+  private boolean strainsDisk() {
     return isDiskSlow && isBusy();
   }
 
-  /** Whether the writers need the whole machine, so that open segments should not be written. */
-  public boolean saturatesMachine() {
+  /** Whether the writers need the whole machine. */
+  boolean saturatesMachine() {
     return isKept() && isBusy();
   }
 

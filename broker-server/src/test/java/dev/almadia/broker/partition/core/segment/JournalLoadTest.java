@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.partition.core.segment;
 
+import static dev.almadia.broker.partition.core.segment.RollRules.Wait.FOR_SLOW_DISK;
+import static dev.almadia.broker.partition.core.segment.RollRules.Wait.FOR_WRITERS;
+import static dev.almadia.broker.partition.core.segment.RollRules.Wait.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.TimeUnit;
@@ -9,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class JournalLoadTest {
   private static final long RATE = 100;
+  private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(10) + 1;
 
   private long nowNanos = -5;
   private long slowNanos;
@@ -46,16 +50,36 @@ class JournalLoadTest {
   }
 
   @Test
-  void onlySlowRoundsOfBusyWritersInTheLastTurnStrainTheDisk() {
+  void smallEntriesCatchUpUnlessBusyWritersHadSlowRoundsInTheLastTurn() {
     processorLoad = 1;
     second(RATE, 0);
-    assertThat(load.strainsDisk()).isFalse();
+    assertThat(load.letsCatchUp(FOR_SLOW_DISK, LONG_NANOS)).isTrue();
     second(RATE, 600);
-    assertThat(load.strainsDisk()).isTrue();
+    assertThat(load.letsCatchUp(FOR_SLOW_DISK, 0)).isFalse();
     second(RATE, 0);
-    assertThat(load.strainsDisk()).isFalse();
+    assertThat(load.letsCatchUp(FOR_SLOW_DISK, LONG_NANOS)).isTrue();
     second(25, 600);
-    assertThat(load.strainsDisk()).isFalse();
+    assertThat(load.letsCatchUp(FOR_SLOW_DISK, LONG_NANOS)).isTrue();
+  }
+
+  @Test
+  void aSaturatedMachinePausesOnlyTheSegmentsThatWaitForWriters() {
+    assertThat(RollRules.Wait.values()).noneMatch(load::pauses);
+    processorLoad = 1;
+    second(9 * RATE, 1_000);
+    assertThat(RollRules.Wait.values()).filteredOn(load::pauses).containsExactly(FOR_WRITERS);
+    assertThat(RollRules.Wait.values())
+        .filteredOn(wait -> load.letsCatchUp(wait, 0))
+        .containsExactly(NEVER);
+  }
+
+  @Test
+  void aSegmentThatIsFarBehindWaitsUntilTheWritersAreNoLongerBusy() {
+    second(9 * RATE, 0);
+    assertThat(load.letsCatchUp(FOR_WRITERS, LONG_NANOS - 1)).isTrue();
+    assertThat(load.letsCatchUp(FOR_WRITERS, LONG_NANOS)).isFalse();
+    second(RATE, 0);
+    assertThat(load.letsCatchUp(FOR_WRITERS, LONG_NANOS)).isTrue();
   }
 
   @Test
