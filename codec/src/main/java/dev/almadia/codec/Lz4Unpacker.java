@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.codec;
 
+import java.util.Arrays;
 import net.jpountz.xxhash.StreamingXXHash32;
 import net.jpountz.xxhash.XXHash32;
 import net.jpountz.xxhash.XXHashFactory;
@@ -30,6 +31,11 @@ final class Lz4Unpacker implements Unpacker {
   /** How far back a match may reach, plus one. */
   private static final int REACH_BYTES = 64 << 10;
 
+  private static final int WINDOW_BYTES_MAX = 2 * REACH_BYTES;
+
+  /** The window begins at this multiple of the frame's size, because most batches are small. */
+  private static final int LIKELY_RATIO = 4;
+
   private static final int MATCH_BYTES_MIN = 4;
   private static final int RUN_MASK = 15;
 
@@ -52,7 +58,7 @@ final class Lz4Unpacker implements Unpacker {
   private @Nullable StreamingXXHash32 contentHash;
 
   /** The latest inflated bytes: the history, followed by unread output. */
-  private final byte[] window = new byte[2 * REACH_BYTES];
+  private byte[] window;
 
   private int at;
   private int taken;
@@ -76,6 +82,7 @@ final class Lz4Unpacker implements Unpacker {
     this.data = data;
     this.in = offset;
     this.end = offset + length;
+    this.window = new byte[(int) Math.min(WINDOW_BYTES_MAX, (long) LIKELY_RATIO * length)];
     readHeader();
   }
 
@@ -130,10 +137,12 @@ final class Lz4Unpacker implements Unpacker {
 
   /** Inflates until the window is full or the frame ends. */
   private void fill() throws CodecException {
-    if (at == window.length) {
+    if (at == WINDOW_BYTES_MAX) {
       System.arraycopy(window, REACH_BYTES, window, 0, REACH_BYTES);
       at = REACH_BYTES;
       taken = at;
+    } else if (at == window.length) {
+      window = Arrays.copyOf(window, Math.min(WINDOW_BYTES_MAX, 2 * at));
     }
     int from = at;
     while (!ended && at < window.length) {

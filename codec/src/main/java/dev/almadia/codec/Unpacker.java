@@ -2,9 +2,9 @@
 package dev.almadia.codec;
 
 /**
- * Inflates one compressed byte string, piece by piece. Holds a fixed amount of memory beside the
- * input: 32 KiB for gzip, 128 KiB for LZ4, the window of the frame (at most 8 MiB) for Zstandard.
- * One thread; must be closed.
+ * Inflates one compressed byte string, piece by piece. Holds a bounded amount of memory beside the
+ * input: 32 KiB for gzip, at most 128 KiB for LZ4, the window of the frame (at most 8 MiB) for
+ * Zstandard. One thread; must be closed.
  */
 public interface Unpacker extends AutoCloseable {
   /**

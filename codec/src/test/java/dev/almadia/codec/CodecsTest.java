@@ -4,11 +4,13 @@ package dev.almadia.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import dev.almadia.v1.Codec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -193,6 +195,19 @@ class CodecsTest {
     assertThatThrownBy(() -> Codecs.inflate(codec, bomb, 0, bomb.length, 1 << 21))
         .isInstanceOf(CodecException.class)
         .hasMessage("inflates to 1048576 bytes, not 2097152");
+  }
+
+  @Test
+  void aSmallLz4FrameGetsASmallWindow() throws Exception {
+    byte[] packed = Codecs.compress(Codec.CODEC_LZ4, new byte[4_000], 0, 4_000);
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    // The first call loads classes.
+    assertThat(Codecs.inflate(Codec.CODEC_LZ4, packed, 0, packed.length, 4_000)).containsOnly(0);
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    byte[] again = Codecs.inflate(Codec.CODEC_LZ4, packed, 0, packed.length, 4_000);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(8L * again.length);
   }
 
   @Test
