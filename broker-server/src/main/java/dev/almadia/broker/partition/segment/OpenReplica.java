@@ -105,6 +105,13 @@ final class OpenReplica {
     return nowNanos - behindNanos;
   }
 
+  /** How many offsets of the log its open segments lack. */
+  long offsetsBehind() {
+    GroupView view = view();
+    Open last = segments.peekLast();
+    return view == null || last == null ? 0 : partition.stableEnd(view) - last.roll.nextOffset();
+  }
+
   /** Null if the replica is gone, or has begun another life. */
   @Nullable GroupView view() {
     GroupView view = partition.view();

@@ -179,13 +179,13 @@ final class OpenSegments {
     return replica == null ? 0 : replica.catchUp();
   }
 
-  /** The last to fall behind goes first, or one that never catches up would hold up all others. */
+  /** The nearest to its end goes first, or one that never catches up would hold up all others. */
   private @Nullable OpenReplica nextBehind() {
     long nowNanos = work.broker.nanoTime();
     return replicas.values().stream()
         .filter(OpenReplica::isBehind)
         .filter(replica -> journal.letsCatchUp(replica.waits(), replica.nanosBehind(nowNanos)))
-        .min(Comparator.comparingLong(replica -> replica.nanosBehind(nowNanos)))
+        .min(Comparator.comparingLong(OpenReplica::offsetsBehind))
         .orElse(null);
   }
 
