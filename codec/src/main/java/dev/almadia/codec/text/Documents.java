@@ -3,7 +3,6 @@ package dev.almadia.codec.text;
 
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
 import com.google.protobuf.ByteString;
 import dev.almadia.v1.DocumentOrigin;
 import dev.almadia.v1.EncodeRequest;
@@ -83,6 +82,8 @@ public final class Documents {
     JsonReader json = new JsonReader(new StringReader(text));
     json.setStrictness(Strictness.STRICT);
     ByteString compact = JsonRecords.compact(json, new JsonBuffer());
-    return json.peek() == JsonToken.END_DOCUMENT ? compact : ByteString.copyFromUtf8(text);
+    // A strict reader throws here if anything follows the value.
+    var unused = json.peek();
+    return compact;
   }
 }

@@ -62,8 +62,9 @@ public final class JsonBuffer {
     return this;
   }
 
+  /** A long text goes to Gson at once, because a failed attempt would hold three more copies. */
   public JsonBuffer string(String text) {
-    return maybeAsciiString(text.getBytes(StandardCharsets.UTF_8))
+    return text.length() <= KEPT_BYTES && maybeAsciiString(text.getBytes(StandardCharsets.UTF_8))
         ? this
         : json(new JsonPrimitive(text).toString());
   }

@@ -207,7 +207,7 @@ final class RecordBodies {
     heap.expectPeak((long) HeapUse.JSON_COPIES * body.size());
     List<Item> items = new ArrayList<>();
     JsonRecords input =
-        new JsonRecords(new TextReader(body.newInput()), "put the event into the field 'value'")
+        new JsonRecords(new TextReader(body), "put the event into the field 'value'")
             .withDocuments(documents)
             .onHeaders(HEADERS_COUNTED, () -> heap.keep(HEADERS_COUNTED * HEADER_BYTES));
     try {
