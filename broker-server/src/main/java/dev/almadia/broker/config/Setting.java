@@ -171,7 +171,7 @@ public enum Setting {
   MAX_RECORD_IDS_PER_PARTITION(
       "max-record-ids-per-partition",
       "200000",
-      "record ids that each partition remembers, on topics with dedup.window"),
+      "record ids that each partition remembers for its dedup.window"),
   GROUP_EXPIRY_MS(
       "group-expiry-ms",
       "0",
