@@ -47,7 +47,7 @@ REPEATED = ("1KiB-1p-128KiB", "1KiB-16p-128KiB", "1KiB-1000p-128KiB", "5000/s-16
 # The report opens with these loads: name, description, figure.
 HEADLINES = (
     ("unbatched-32", "32 producers that each wait for one record of 200 bytes", "rate"),
-    ("unbatched-1000", "1,000 such producers", "rate"),
+    ("unbatched-1000", "1,000 producers that each wait for one record of 200 bytes", "rate"),
     ("100B-16p-128KiB", "batched records of 100 bytes", "rate"),
     ("sustained", "batched records of 1 KiB", "rate"),
     ("defaults-16p", "records of 1 KiB, with each client's defaults", "rate"),
@@ -60,7 +60,8 @@ HEADLINES = (
     ("backlog-100p", "read a backlog of 4 KiB batches from the disk, 100 partitions", "rate"),
 )
 DEBT = ('"In no segment" is the share of the written bytes that Almadia had not copied into segments when the run ended. '
-        "For batches of 12 to 96 KiB it does that later, and the figures lack that work.")
+        "For batches of 12 to 96 KiB it does that later, and the figures lack that work. Larger batches need no segment. "
+        "A segment adds bytes to each batch, and the count covers all topics, so the share can be negative or too high.")
 TITLES = {
     "unbatched": "Unbatched writes",
     "sustained": "Sustained writes",
