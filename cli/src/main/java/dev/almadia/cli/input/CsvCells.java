@@ -70,7 +70,10 @@ public record CsvCells(
     FieldType type = valueSchema == null ? FieldType.UNKNOWN : valueSchema.typeOf(column);
     if (isText(cell, type)) {
       value.string(column).syntax(':').string(cell).syntax(',');
-    } else if (typed(cell, type) instanceof String json) {
+      return;
+    }
+    String json = typed(cell, type);
+    if (json != null) {
       value.string(column).syntax(':').json(json).syntax(',');
     }
   }
