@@ -59,7 +59,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <!-- RocksManifest, ManifestChange, TableFile, TableBlocks and their helpers in storage parse RocksDB's internal formats.
          So a new version needs the whole damage sweep (docs/damage-sweep.md). -->
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <zstd.version>1.6.0-3</zstd.version>
     <hash4j.version>0.32.0</hash4j.version>
     <!-- This fork is maintained; org.lz4 is not, and has known holes. -->
@@ -68,16 +68,15 @@
     <kafka.version>4.4.0</kafka.version>
     <micrometer.version>1.18.1</micrometer.version>
     <aws.version>2.61.10</aws.version>
-    <re2j.version>1.8</re2j.version>
-    <nimbus.version>10.11.2</nimbus.version>
+    <re2j.version>1.9</re2j.version>
+    <nimbus.version>11.0</nimbus.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <guava.version>33.8.0-jre</guava.version>
     <slf4j.version>2.0.20</slf4j.version>
     <log4j.version>2.26.1</log4j.version>
     <smallrye-config.version>4.3.1</smallrye-config.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <!-- The version that kafka-clients brings. -->
-    <snappy.version>1.1.10.7</snappy.version>
+    <snappy.version>1.1.10.13</snappy.version>
     <jspecify.version>1.0.1</jspecify.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>

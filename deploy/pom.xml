@@ -176,6 +176,8 @@
                       includes="org/*/cert/*.class,org/*/cert/jcajce/,org/*/cms/CMSException.class,org/*/operator/"/>
                 <keep from="${org.bouncycastle:bcutil-jdk18on:jar}" includes="org/*/asn1/**/*ObjectIdentifiers.class"/>
                 <keep from="${com.google.api.grpc:proto-google-common-protos:jar}" includes="**/google/rpc/*,**/google/type/"/>
+                <!-- This jar stays whole. It only gains from the better packing. -->
+                <keep from="${org.apache.kafka:kafka-clients:jar}" includes="**"/>
               </target>
             </configuration>
           </execution>

@@ -89,6 +89,7 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <!-- The version that kafka-metadata is built with. -->
     <dependency>
       <groupId>org.pcollections</groupId>
       <artifactId>pcollections</artifactId>

@@ -95,7 +95,7 @@
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
-          <!-- rocksdbjni carries 15 native libraries, 92 MB, zstd-jni 17, lz4-java 9, and snappy-java 27. The kit and the distribution,
+          <!-- rocksdbjni carries 15 native libraries, 101 MB, zstd-jni 17, lz4-java 9, and snappy-java 27. The kit and the distribution,
                which takes these jars too, are for Linux and macOS on x86_64 and aarch64. -->
           <execution>
             <id>trim-natives</id>

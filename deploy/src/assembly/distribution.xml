@@ -122,6 +122,7 @@
         <exclude>at.yawk.lz4:lz4-java</exclude>
         <exclude>org.xerial.snappy:snappy-java</exclude>
         <exclude>org.bouncycastle:*</exclude>
+        <exclude>org.apache.kafka:kafka-clients</exclude>
         <exclude>com.google.api.grpc:proto-google-common-protos</exclude>
         <!-- The jar of almadia-schemas holds them, but Maven still lists them in the build that made it. -->
         <exclude>com.fasterxml.jackson.core:*</exclude>

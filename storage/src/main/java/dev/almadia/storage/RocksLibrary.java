@@ -13,7 +13,7 @@ import org.rocksdb.util.Environment;
 
 /**
  * Loads RocksDB's native library from a temporary file and deletes the file at once. RocksDB itself
- * deletes it only at a normal exit, so each kill would leave 17 MB behind.
+ * deletes it only at a normal exit, so each kill would leave 19 MB behind.
  */
 final class RocksLibrary {
   /** Names a directory for the library's file. Each start overwrites the file, so none pile up. */
@@ -57,7 +57,7 @@ final class RocksLibrary {
         + place
         + " ("
         + thrown
-        + "); the directory needs 17 MB and must allow programs; "
+        + "); the directory needs 19 MB and must allow programs; "
         + PLACE_VARIABLE
         + " names another one";
   }
