@@ -200,7 +200,7 @@ def main():
         f"{args.minutes:g} minutes at {rate / highest:.0%} of the peak of {highest:,.0f} records/s of 1 KiB; {PARTITIONS} partitions with "
         "the default retention; every record synced on a quorum. Latency counts from when a batch was due."
         + (" The disk's size has limited the rate." if rate == rate_max else ""),
-        "The peak is below the rates [beside Kafka](versus.md), which come from short runs after minutes of warm-up. "
+        "The peak is below the rates of `versus/run.py`, which follow minutes of warm-up. "
         f"Here new brokers and a new client warm up for only {2 * args.peak_seconds} s, so the JIT compilers still share the "
         f"processors. They then write for {args.peak_seconds} s without a pause, to partitions that keep {PEAK_RETENTION} each.",
         table(["last third against middle third, unless stated", "", "holds"], verdicts), "![figures](endurance.svg)",
