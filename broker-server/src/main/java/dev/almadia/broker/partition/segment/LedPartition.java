@@ -186,13 +186,18 @@ final class LedPartition {
     setState(isBusy ? state : state.afterPass());
   }
 
-  /** Sets the state, and joins or leaves the broker's queue of passes to match it. */
+  /**
+   * Sets the state, and joins or leaves the broker's queue of passes to match it. One plan may end
+   * a pass and want a merge, which then joins the queue at its end.
+   */
   private void setState(PlannerState next) {
+    boolean endsTurn = state.hasPassTurn() && !next.hasPassTurn();
     state = next;
-    if (next.pass() == PassStage.IDLE) {
+    if (endsTurn || next.pass() == PassStage.IDLE) {
       passTurn.release();
       runner.dropPass();
-    } else {
+    }
+    if (next.pass() != PassStage.IDLE) {
       passTurn.request();
     }
   }

@@ -145,6 +145,29 @@ class UploadedSegmentsTest {
     assertThat(objectReads).isZero();
   }
 
+  @Test
+  void aMergeGetsTheTurnOfAPassWhoseCompactionIsSwitchedOff() {
+    // With this retention, ten segments span too much time for a merge.
+    config.setRetentionTimeMs(40_000).setLocalRetentionTimeMs(1);
+    create(1);
+    writeAndUpload(10);
+    cluster.world().bucket().behave(0, 200, 0);
+    config
+        .setCompaction(Compaction.COMPACTION_ON)
+        .setCompactionMinAgeMs(0)
+        .setCompactionMaxAgeMs(1_000);
+    update(false);
+    runUntil(() -> segmentsOn(1).list().segments().stream().allMatch(Segment::hasKeys));
+    int segments = segmentsOn(1).list().segments().size();
+
+    // The pass is still reading key indexes from the slow store when the settings change.
+    config.setCompaction(Compaction.COMPACTION_OFF).setRetentionTimeMs(FOREVER);
+    update(false);
+
+    runUntil(() -> segmentsOn(1).list().segments().size() < segments);
+    assertThat(startOffset()).isZero();
+  }
+
   /** Leaves one object with a record of each of 40 seconds. */
   private void uploadWideSegment() {
     config.setTieringLagMs(80_000).setLocalRetentionTimeMs(1);
