@@ -345,12 +345,15 @@ final class ConsumerGroup implements StoredGroup {
         : group.setKafka(classic.generation());
   }
 
+  /** What a checkpoint has besides the partitions. */
+  GroupRecord.Builder storedHead() {
+    GroupRecord.Builder group = withoutOffsets();
+    return classic.generation().getGeneration() <= 0 ? group.clearKafka() : group;
+  }
+
   /** The complete state, as stored in a checkpoint. */
   GroupRecord record() {
-    GroupRecord.Builder group = withoutOffsets();
-    if (classic.generation().getGeneration() <= 0) {
-      group.clearKafka();
-    }
+    GroupRecord.Builder group = storedHead();
     for (PartitionRecord offset : offsets.all()) {
       PartitionRecord owner = nativeProtocol.owner(PartitionKey.of(offset.getSource()));
       group.addPartitions(owner == null ? offset : NativeProtocol.withOwner(offset, owner));

@@ -54,6 +54,11 @@ final class GroupOffsets {
     return all;
   }
 
+  /** The packed records, by topic id and partition. The list is valid until the next change. */
+  List<byte[]> blocks() {
+    return Arrays.asList(blocks);
+  }
+
   /** A few partitions, among them at least one of each topic. */
   List<GroupSource> samples() {
     return Arrays.stream(blocks).map(block -> OffsetBlocks.first(block).getSource()).toList();

@@ -2,14 +2,12 @@
 package dev.almadia.broker.coordinator.core;
 
 import com.google.common.collect.Comparators;
-import com.google.common.primitives.Bytes;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.PartitionRecord;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -23,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a coordinator's groups, and packs those without members. Nothing here unpacks more than one
- * group at a time. Shard thread only.
+ * Keeps a coordinator's groups, and packs those without members. Nothing here unpacks the offsets
+ * of more than one group at a time. Shard thread only.
  *
  * <p>A group may be changed only between {@link #open} and {@link #settle}. At other times, {@link
  * #find} may return a copy.
@@ -146,16 +144,9 @@ final class GroupStore {
 
   /** The bytes of a GroupsState with these groups and the other fields of {@code rest}. */
   byte[] checkpoint(GroupsState rest) {
-    // Encoded messages that follow each other are one message with all their fields.
-    List<byte[]> parts = new ArrayList<>(groups.size() + 1);
-    groups.forEach((name, group) ->
-        parts.add(
-            GroupsState.newBuilder()
-                .addGroups(unpack(name, group).record())
-                .build()
-                .toByteArray()));
-    parts.add(rest.toByteArray());
-    return Bytes.concat(parts.toArray(byte[][]::new));
+    CheckpointWriter writer = new CheckpointWriter();
+    groups.forEach((name, group) -> writer.add(unpack(name, group)));
+    return writer.finish(rest);
   }
 
   /**

@@ -29,7 +29,7 @@ final class OffsetBlocks {
   private static final int PARTITIONS = 32;
   private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
 
-  /** The flags, four numbers and two lengths. */
+  /** The flags, four numbers and three lengths. */
   private static final int ENTRY_BYTES_MAX = 64;
 
   private static final int GAP = 1;
@@ -37,9 +37,10 @@ final class OffsetBlocks {
   private static final int NEW_TIME = 4;
   private static final int NEW_EPOCH = 8;
   private static final int NEW_TOPIC = 16;
+  private static final int NOTE = 32;
 
-  /** All other fields of the record, such as its note, in Protobuf's encoding. */
-  private static final int REST = 32;
+  /** All other fields of the record, in Protobuf's encoding. */
+  private static final int REST = 64;
 
   private static final long NO_EPOCH = Integer.MIN_VALUE - 1L;
 
@@ -130,14 +131,15 @@ final class OffsetBlocks {
   }
 
   /** The fields of one record. Readers and writers reuse one instance. */
-  private static final class Entry {
-    private long partition;
-    private boolean hasOffset;
-    private long offset;
-    private long timeMs;
-    private long epoch = NO_EPOCH;
-    private ByteString topic = ByteString.EMPTY;
-    private ByteString rest = ByteString.EMPTY;
+  static final class Entry {
+    long partition;
+    boolean hasOffset;
+    long offset;
+    long timeMs;
+    long epoch = NO_EPOCH;
+    ByteString topic = ByteString.EMPTY;
+    ByteString note = ByteString.EMPTY;
+    ByteString rest = ByteString.EMPTY;
 
     /** What the first entry of a block is compared with. */
     Entry(PartitionKey start) {
@@ -152,11 +154,13 @@ final class OffsetBlocks {
       timeMs = record.getCommitTimeMs();
       epoch = record.hasLeaderEpoch() ? record.getLeaderEpoch() : NO_EPOCH;
       topic = ByteString.copyFromUtf8(source.getTopic());
+      note = ByteString.copyFromUtf8(record.getNote());
       PartitionRecord.Builder others =
           record.toBuilder()
               .clearSource()
               .clearCommittedOffset()
               .clearCommitTimeMs()
+              .clearNote()
               .clearLeaderEpoch();
       if (source.getUnknownFields().getSerializedSize() > 0) {
         others.setSource(source);
@@ -164,15 +168,20 @@ final class OffsetBlocks {
       rest = others.build().toByteString();
     }
 
+    boolean hasEpoch() {
+      return epoch != NO_EPOCH;
+    }
+
     int bytesMax() {
-      return ENTRY_BYTES_MAX + topic.size() + rest.size();
+      return ENTRY_BYTES_MAX + topic.size() + note.size() + rest.size();
     }
   }
 
-  private static final class Reader {
+  /** Steps through the entries of a block. */
+  static final class Reader {
+    final long topicId;
+    final Entry entry;
     private final byte[] block;
-    private final long topicId;
-    private final Entry entry;
     private int position = HEADER_BYTES;
 
     /** The decoded name, which the records share. */
@@ -199,6 +208,7 @@ final class OffsetBlocks {
         entry.topic = bytes();
         topic = null;
       }
+      entry.note = (flags & NOTE) == 0 ? ByteString.EMPTY : bytes();
       entry.rest = (flags & REST) == 0 ? ByteString.EMPTY : bytes();
       return true;
     }
@@ -231,11 +241,12 @@ final class OffsetBlocks {
                       .setTopicId(topicId)
                       .setTopic(topic)
                       .setPartition((int) entry.partition))
-              .setCommitTimeMs(entry.timeMs);
+              .setCommitTimeMs(entry.timeMs)
+              .setNote(entry.note.toStringUtf8());
       if (entry.hasOffset) {
         record.setCommittedOffset(entry.offset);
       }
-      if (entry.epoch != NO_EPOCH) {
+      if (entry.hasEpoch()) {
         record.setLeaderEpoch((int) entry.epoch);
       }
       try {
@@ -270,6 +281,10 @@ final class OffsetBlocks {
       if (!entry.topic.equals(last.topic)) {
         flags |= NEW_TOPIC;
         put(entry.topic);
+      }
+      if (!entry.note.isEmpty()) {
+        flags |= NOTE;
+        put(entry.note);
       }
       if (!entry.rest.isEmpty()) {
         flags |= REST;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import com.sun.management.ThreadMXBean;
 import dev.almadia.broker.coordinator.core.Capacity.Resource;
 import dev.almadia.internal.v1.GroupCommand;
 import dev.almadia.internal.v1.GroupRecord;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +70,49 @@ class PackedGroupsTest {
                 List.of(restored.bytes(), restored.heapBytes(), restored.uncommittedCount()));
       }
     }
+  }
+
+  @Test
+  void aCheckpointHasEveryFieldOfEveryOffset() throws InvalidProtocolBufferException {
+    GroupStore store = new GroupStore();
+    GroupsState.Builder expected = GroupsState.newBuilder();
+    for (int number = 100; number < 300; number++) {
+      GroupRecord.Builder group = GroupRecord.newBuilder().setGroup("g" + number).setOwner("shop");
+      Map<PartitionKey, PartitionRecord> records = new TreeMap<>();
+      Stream.generate(this::randomRecord)
+          .filter(GroupOffsets::isStored)
+          .limit(random.nextInt(100))
+          .forEach(record -> records.put(PartitionKey.of(record.getSource()), record));
+      expected.addGroups(group.addAllPartitions(records.values()));
+      store.put(new ConsumerGroup(group.build(), store::nextSessionId));
+      store.settle(group.getGroup());
+    }
+
+    byte[] checkpoint = store.checkpoint(GroupsState.newBuilder().setLastSessionId(7).build());
+
+    assertThat(GroupsState.parseFrom(checkpoint)).isEqualTo(expected.setLastSessionId(7).build());
+  }
+
+  /**
+   * With a message for each offset, a large coordinator pauses its shard past the election timeout.
+   */
+  @Test
+  void aCheckpointAllocatesLittleMoreThanItsOwnBytes() {
+    ConsumerGroupTable table = new ConsumerGroupTable(capacity);
+    for (int n = 0; n < 100; n++) {
+      GroupCommand.Builder command = commit("run-" + n, 200);
+      command
+          .getCommitBuilder()
+          .getOffsetsBuilderList()
+          .forEach(offset -> offset.setNote("n".repeat(512)));
+      table.change(++index, command.build());
+    }
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    long bytes = table.store().checkpoint(table.state()).length;
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isBetween(bytes, 2 * bytes);
   }
 
   private PartitionRecord randomRecord() {
