@@ -23,7 +23,7 @@ from secure_start import Terminal
 DEBEZIUM_VERSION = "3.7.1.Final"
 ICEBERG_VERSION = "1.12.0"
 ICEBERG = [*(f"org.apache.iceberg:iceberg-{name}:{ICEBERG_VERSION}" for name in ("kafka-connect", "core", "data", "parquet", "orc")),
-           *(f"org.apache.hadoop:hadoop-client-{name}:3.4.2" for name in ("api", "runtime"))]
+           *(f"org.apache.hadoop:hadoop-client-{name}:3.5.0" for name in ("api", "runtime"))]
 CHANGES = "shop.public.items"
 ROWS = 1_000
 
