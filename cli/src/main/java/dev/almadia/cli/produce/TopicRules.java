@@ -42,7 +42,8 @@ final class TopicRules {
           + ("; it has 0 to " + (topic.getPartitions() - 1) + " (PARTITION_NOT_FOUND)");
     }
     if (!record.hasKey() && topic.getConfig().getCompaction() == Compaction.COMPACTION_ON) {
-      return "it has no key, and the topic is compacted (KEY_REQUIRED)";
+      return "it has no key, and the topic is compacted; take one from the input with"
+          + " --key-separator, --key-field, or --from-csv and --key-column (KEY_REQUIRED)";
     }
     int idBytes = record.getRecordId().size();
     if (idBytes > RECORD_ID_BYTES_MAX) {

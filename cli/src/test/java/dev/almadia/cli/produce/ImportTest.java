@@ -56,7 +56,7 @@ class ImportTest {
     String good = "{\"key\":\"a\",\"value\":\"b\"}\n".repeat(5_000);
     String[][] cases = {
       {"{\"key\":", "the input ends within it"},
-      {"{\"value\":\"b\"}", "KEY_REQUIRED"},
+      {"{\"value\":\"b\"}", "--key-column (KEY_REQUIRED)"},
       {"{\"key\":\"a\",\"partition\":2}", "PARTITION_NOT_FOUND"},
       {"{\"key\":\"a\",\"recordId\":\"x\"}", "RECORD_IDS_OFF"},
       {"{\"key\":\"a\",\"recordId\":\"" + "x".repeat(129) + "\"}", "RECORD_ID_TOO_LONG"},
