@@ -39,17 +39,17 @@ final class CheckpointWriter {
    * @param head its record without the partitions
    * @param bytes the size of the whole record
    */
-  private record Group(byte[] head, List<byte[]> blocks, NativeProtocol owners, int bytes) {}
+  private record Group(ByteString head, List<byte[]> blocks, NativeProtocol owners, int bytes) {}
 
   private final List<Group> groups = new ArrayList<>();
   private int bytes;
 
   /** Adds the next group. It must not change before {@link #finish}. */
   void add(ConsumerGroup group) {
-    byte[] head = group.storedHead().build().toByteArray();
+    ByteString head = group.storedHead().build().toByteString();
     List<byte[]> blocks = group.offsets().blocks();
     NativeProtocol owners = group.nativeProtocol();
-    int groupBytes = head.length;
+    int groupBytes = head.size();
     for (byte[] block : blocks) {
       for (OffsetBlocks.Reader reader = new OffsetBlocks.Reader(block); reader.maybeAdvance(); ) {
         PartitionRecord owned = owned(reader, owners);
@@ -82,10 +82,10 @@ final class CheckpointWriter {
   }
 
   private static void write(Group group, CodedOutputStream out) throws IOException {
-    byte[] head = group.head();
+    ByteString head = group.head();
     int place = placeOfPartitions(head);
     beginNested(out, GroupsState.GROUPS_FIELD_NUMBER, group.bytes());
-    out.writeRawBytes(head, 0, place);
+    out.writeRawBytes(head.substring(0, place));
     for (byte[] block : group.blocks()) {
       for (OffsetBlocks.Reader reader = new OffsetBlocks.Reader(block); reader.maybeAdvance(); ) {
         PartitionRecord owned = owned(reader, group.owners());
@@ -96,12 +96,12 @@ final class CheckpointWriter {
         }
       }
     }
-    out.writeRawBytes(head, place, head.length - place);
+    out.writeRawBytes(head.substring(place));
   }
 
   /** Protobuf writes fields in the order of their numbers. */
-  private static int placeOfPartitions(byte[] head) throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(head);
+  private static int placeOfPartitions(ByteString head) throws IOException {
+    CodedInputStream in = head.newCodedInput();
     while (!in.isAtEnd()) {
       int place = in.getTotalBytesRead();
       int tag = in.readTag();
@@ -110,7 +110,7 @@ final class CheckpointWriter {
       }
       in.skipField(tag);
     }
-    return head.length;
+    return head.size();
   }
 
   /** The partition's record with its owner; null if it has none. Few partitions have one. */
