@@ -14,13 +14,11 @@ import static dev.almadia.internal.v1.PartitionRecord.NOTE_FIELD_NUMBER;
 import static dev.almadia.internal.v1.PartitionRecord.SOURCE_FIELD_NUMBER;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.almadia.internal.v1.GroupRecord;
 import dev.almadia.internal.v1.GroupsState;
 import dev.almadia.internal.v1.PartitionRecord;
-import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,19 +35,21 @@ final class CheckpointWriter {
    * A group that is measured, but not written yet.
    *
    * @param head its record without the partitions
+   * @param place where in the head the partitions belong
    * @param bytes the size of the whole record
    */
-  private record Group(ByteString head, List<byte[]> blocks, NativeProtocol owners, int bytes) {}
+  private record Group(
+      ByteString head, int place, List<byte[]> blocks, NativeProtocol owners, int bytes) {}
 
   private final List<Group> groups = new ArrayList<>();
   private int bytes;
 
   /** Adds the next group. It must not change before {@link #finish}. */
   void add(ConsumerGroup group) {
-    ByteString head = group.storedHead().build().toByteString();
+    GroupRecord head = group.storedHead().build();
     List<byte[]> blocks = group.offsets().blocks();
     NativeProtocol owners = group.nativeProtocol();
-    int groupBytes = head.size();
+    int groupBytes = head.getSerializedSize();
     for (byte[] block : blocks) {
       for (OffsetBlocks.Reader reader = new OffsetBlocks.Reader(block); reader.maybeAdvance(); ) {
         PartitionRecord owned = owned(reader, owners);
@@ -61,56 +61,51 @@ final class CheckpointWriter {
                     : owned.getSerializedSize());
       }
     }
-    groups.add(new Group(head, blocks, owners, groupBytes));
+    groups.add(new Group(head.toByteString(), placeOfPartitions(head), blocks, owners, groupBytes));
     bytes = Math.addExact(bytes, nestedBytes(GroupsState.GROUPS_FIELD_NUMBER, groupBytes));
   }
 
   /** The bytes of the added groups, followed by the other fields of the state. */
   byte[] finish(GroupsState rest) {
-    byte[] state = new byte[Math.addExact(bytes, rest.getSerializedSize())];
-    CodedOutputStream out = CodedOutputStream.newInstance(state);
-    try {
-      for (Group group : groups) {
-        write(group, out);
-      }
-      rest.writeTo(out);
-    } catch (IOException e) {
-      throw new IllegalStateException("a checkpoint is larger than it was measured", e);
+    ByteBuffer out = ByteBuffer.allocate(Math.addExact(bytes, rest.getSerializedSize()));
+    for (Group group : groups) {
+      write(group, out);
     }
-    out.checkNoSpaceLeft();
-    return state;
+    rest.toByteString().copyTo(out);
+    if (out.hasRemaining()) {
+      throw new IllegalStateException("a checkpoint is smaller than it was measured");
+    }
+    return out.array();
   }
 
-  private static void write(Group group, CodedOutputStream out) throws IOException {
-    ByteString head = group.head();
-    int place = placeOfPartitions(head);
+  private static void write(Group group, ByteBuffer out) {
     beginNested(out, GroupsState.GROUPS_FIELD_NUMBER, group.bytes());
-    out.writeRawBytes(head.substring(0, place));
+    group.head().substring(0, group.place()).copyTo(out);
     for (byte[] block : group.blocks()) {
       for (OffsetBlocks.Reader reader = new OffsetBlocks.Reader(block); reader.maybeAdvance(); ) {
         PartitionRecord owned = owned(reader, group.owners());
         if (owned == null) {
           writePartition(reader, out);
         } else {
-          out.writeMessage(GroupRecord.PARTITIONS_FIELD_NUMBER, owned);
+          writeBytes(out, GroupRecord.PARTITIONS_FIELD_NUMBER, owned.toByteString());
         }
       }
     }
-    out.writeRawBytes(head.substring(place));
+    group.head().substring(group.place()).copyTo(out);
   }
 
-  /** Protobuf writes fields in the order of their numbers. */
-  private static int placeOfPartitions(ByteString head) throws IOException {
-    CodedInputStream in = head.newCodedInput();
-    while (!in.isAtEnd()) {
-      int place = in.getTotalBytesRead();
-      int tag = in.readTag();
-      if (WireFormat.getTagFieldNumber(tag) > GroupRecord.PARTITIONS_FIELD_NUMBER) {
-        return place;
-      }
-      in.skipField(tag);
-    }
-    return head.size();
+  /** Protobuf writes fields in the order of their numbers. These seven precede the partitions. */
+  private static int placeOfPartitions(GroupRecord head) {
+    return GroupRecord.newBuilder()
+        .setGroup(head.getGroup())
+        .setRevision(head.getRevision())
+        .setMembersRevision(head.getMembersRevision())
+        .setCreateTimeMs(head.getCreateTimeMs())
+        .setMetadataRevision(head.getMetadataRevision())
+        .setPausedUntilMs(head.getPausedUntilMs())
+        .addAllMembers(head.getMembersList())
+        .build()
+        .getSerializedSize();
   }
 
   /** The partition's record with its owner; null if it has none. Few partitions have one. */
@@ -137,26 +132,23 @@ final class CheckpointWriter {
   }
 
   /** An int32 has the same encoding as an int64. */
-  private static void writePartition(OffsetBlocks.Reader reader, CodedOutputStream out)
-      throws IOException {
+  private static void writePartition(OffsetBlocks.Reader reader, ByteBuffer out) {
     OffsetBlocks.Entry entry = reader.entry;
     int sourceBytes = sourceBytes(reader);
     beginNested(out, GroupRecord.PARTITIONS_FIELD_NUMBER, partitionBytes(entry, sourceBytes));
     beginNested(out, SOURCE_FIELD_NUMBER, sourceBytes);
     writeNumber(out, TOPIC_ID_FIELD_NUMBER, reader.topicId);
-    writeText(out, TOPIC_FIELD_NUMBER, entry.topic);
+    writeBytes(out, TOPIC_FIELD_NUMBER, entry.topic);
     writeNumber(out, PARTITION_FIELD_NUMBER, entry.partition);
     if (entry.hasOffset) {
-      out.writeInt64(COMMITTED_OFFSET_FIELD_NUMBER, entry.offset);
+      writeInt64(out, COMMITTED_OFFSET_FIELD_NUMBER, entry.offset);
     }
     writeNumber(out, COMMIT_TIME_MS_FIELD_NUMBER, entry.timeMs);
-    writeText(out, NOTE_FIELD_NUMBER, entry.note);
+    writeBytes(out, NOTE_FIELD_NUMBER, entry.note);
     if (entry.hasEpoch()) {
-      out.writeInt64(LEADER_EPOCH_FIELD_NUMBER, entry.epoch);
+      writeInt64(out, LEADER_EPOCH_FIELD_NUMBER, entry.epoch);
     }
-    if (!entry.rest.isEmpty()) {
-      out.writeRawBytes(entry.rest);
-    }
+    entry.rest.copyTo(out);
   }
 
   private static int nestedBytes(int field, int messageBytes) {
@@ -171,23 +163,35 @@ final class CheckpointWriter {
     return text.isEmpty() ? 0 : nestedBytes(field, text.size());
   }
 
-  private static void beginNested(CodedOutputStream out, int field, int messageBytes)
-      throws IOException {
-    out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-    out.writeUInt32NoTag(messageBytes);
+  private static void beginNested(ByteBuffer out, int field, int messageBytes) {
+    writeVarint(out, field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    writeVarint(out, messageBytes);
   }
 
-  private static void writeNumber(CodedOutputStream out, int field, long number)
-      throws IOException {
+  private static void writeNumber(ByteBuffer out, int field, long number) {
     if (number != 0) {
-      out.writeInt64(field, number);
+      writeInt64(out, field, number);
     }
   }
 
-  private static void writeText(CodedOutputStream out, int field, ByteString text)
-      throws IOException {
-    if (!text.isEmpty()) {
-      out.writeBytes(field, text);
+  private static void writeBytes(ByteBuffer out, int field, ByteString value) {
+    if (!value.isEmpty()) {
+      beginNested(out, field, value.size());
+      value.copyTo(out);
     }
+  }
+
+  private static void writeInt64(ByteBuffer out, int field, long number) {
+    writeVarint(out, field << 3 | WireFormat.WIRETYPE_VARINT);
+    writeVarint(out, number);
+  }
+
+  /** Protobuf's own writer is a stream with the exceptions of one, and the core knows none. */
+  private static void writeVarint(ByteBuffer out, long number) {
+    long rest = number;
+    for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
+      out.put((byte) (rest | 0x80));
+    }
+    out.put((byte) rest);
   }
 }
