@@ -388,9 +388,15 @@ public final class RepairingLogStore implements LogStore {
     return store;
   }
 
+  /** Lets a write fail instead of waiting for space, so that the log writer can end. Any thread. */
+  public void endWaitForSpace() {
+    store.spaceWaiter().end();
+  }
+
+  /** The log writer must have ended. */
   @Override
   public void close() {
-    store.spaceWaiter().end();
+    endWaitForSpace();
     watching.close();
     replacing.writeLock().lock();
     try {

@@ -22,7 +22,7 @@ final class AgentThreads {
   interface Runner extends Waker {
     void start();
 
-    /** Returns when the agent's last turn has ended. */
+    /** Returns when the agent's last turn has ended, however late: the store closes next. */
     void stop();
   }
 

@@ -252,8 +252,8 @@ public final class Broker {
    * Stops gracefully: a client that follows gRPC's rules sees no failed call. Connections get
    * GOAWAY first, so new calls go to other brokers, and streams get going_away. Calls in flight are
    * served while leaderships are handed over. Only then does the broker refuse calls, stop its Raft
-   * groups and close. Blocks for little more than stop-ms at most. A second call waits for the
-   * first.
+   * groups and close. Blocks for little more than stop-ms, plus the write that the disk is busy
+   * with. A second call waits for the first.
    */
   public void stop() {
     if (!ending.compareAndSet(false, true)) {
@@ -311,6 +311,7 @@ public final class Broker {
     defects.beginStop();
     running.beginStop();
     ports.close();
+    store.endWaitForSpace();
     running.close();
     services.close();
     ports.awaitClosed(ANSWERS_MS);

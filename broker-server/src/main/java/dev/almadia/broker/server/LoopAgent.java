@@ -15,8 +15,6 @@ import java.util.function.BiConsumer;
  * tasks. It would run ordinary tasks back to back, so a busy shard would not hear its peers.
  */
 final class LoopAgent implements AgentThreads.Runner {
-  private static final long STOP_MILLIS = 5000;
-
   private final RaftAgent agent;
   private final EventLoop loop;
   private final BiConsumer<String, Throwable> onFailure;
@@ -90,7 +88,7 @@ final class LoopAgent implements AgentThreads.Runner {
   public void stop() {
     stopped = true;
     if (!loop.inEventLoop() && !loop.isShuttingDown()) {
-      loop.submit(() -> {}).awaitUninterruptibly(STOP_MILLIS);
+      loop.submit(() -> {}).awaitUninterruptibly();
     }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.almadia.broker.server;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import dev.almadia.broker.metrics.Defects;
 import dev.almadia.raft.shard.RaftAgent;
 import java.util.concurrent.locks.LockSupport;
@@ -13,7 +14,6 @@ import java.util.function.BiConsumer;
  */
 final class ThreadAgent implements AgentThreads.Runner {
   private static final int SPINS = 20;
-  private static final long JOIN_MILLIS = 5000;
 
   private final RaftAgent agent;
   private final Thread thread;
@@ -66,11 +66,7 @@ final class ThreadAgent implements AgentThreads.Runner {
     stopped = true;
     if (thread != Thread.currentThread()) {
       wake();
-      try {
-        thread.join(JOIN_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+      Uninterruptibles.joinUninterruptibly(thread);
     }
   }
 }
