@@ -157,6 +157,8 @@ final class BenchFloodCommand extends ClientCommand {
 
   /** One window; what is due before and behind it belongs to none. */
   private void measure(LightProducers others, String name, LightProducers.Seen total) {
+    // Otherwise the flood's garbage pauses this program in a window, and the brokers get the blame.
+    System.gc();
     load(others, uncounted, SETTLE);
     LightProducers.Seen seen = new LightProducers.Seen(total);
     load(others, seen, window);
