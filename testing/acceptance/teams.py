@@ -179,8 +179,11 @@ class Run:
         return not self.is_named(row.count) if row.count else self.memory("used")[row.bound] < self.limits[row.bound] / 10
 
     def live_heap(self) -> str:
-        """The full collection stops the broker, so the light team pauses for it."""
-        with self.bystander.lock:
+        """The full collection stops broker 1 for seconds. So the light team pauses for it, and broker 3 too, whose vote would move the leaders."""
+        with self.bystander.lock, contextlib.ExitStack() as stack:
+            if PEERS not in self.driven:
+                self.cluster.pause(STOPPED)
+                stack.callback(self.cluster.resume, STOPPED)
             return f"live heap {live_heap_mib(self.cluster, 1)} MiB"
 
     def make(self, team: Team, maker: Callable[[Team, int], None]) -> None:
