@@ -179,7 +179,7 @@ class Run:
         return not self.is_named(row.count) if row.count else self.memory("used")[row.bound] < self.limits[row.bound] / 10
 
     def live_heap(self) -> str:
-        """The full collection stops broker 1 for seconds. So the light team pauses for it, and broker 3 too, whose vote would move the leaders."""
+        """The full collection stops broker 1. So the light team pauses for it, and broker 3 too, whose vote would move the leaders."""
         with self.bystander.lock, contextlib.ExitStack() as stack:
             if PEERS not in self.driven:
                 self.cluster.pause(STOPPED)
