@@ -184,7 +184,8 @@ class Run:
             if PEERS not in self.driven:
                 self.cluster.pause(STOPPED)
                 stack.callback(self.cluster.resume, STOPPED)
-            return f"live heap {live_heap_mib(self.cluster, 1)} MiB"
+            mib = live_heap_mib(self.cluster, 1)
+        return f"live heap {mib} MiB"
 
     def make(self, team: Team, maker: Callable[[Team, int], None]) -> None:
         maker(team, next(self.numbers[team, maker]))
