@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"sync"
 	"time"
 
 	pb "almadia.dev/almadia/v1"
@@ -14,6 +15,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
+
+// The broker ends the stream if it hears nothing for so long. Otherwise a dead machine would keep its partitions for about 70 s.
+const sessionTimeoutMs = 10_000
 
 // process is the application's work. After a failure it may see a record again.
 func process(partition int32, offset int64, record *pb.Record) error {
@@ -24,7 +28,8 @@ func process(partition int32, offset int64, record *pb.Record) error {
 // consume is a member of the group until running ends. Each new stream starts at the committed offsets.
 func consume(running context.Context, cluster *brokers, topic, group, memberID string) error {
 	// The progress messages wake an idle member, so that it notices the end of running.
-	open := &pb.ConsumeOpen{Group: group, MemberId: memberID, Topics: []string{topic}, ProgressIntervalMs: 1000}
+	open := &pb.ConsumeOpen{Group: group, MemberId: memberID, Topics: []string{topic}, ProgressIntervalMs: 1000,
+		SessionTimeoutMs: sessionTimeoutMs}
 	for running.Err() == nil {
 		err := serve(running, cluster.connections[cluster.current], open)
 		if err == nil {
@@ -45,6 +50,7 @@ func consume(running context.Context, cluster *brokers, topic, group, memberID s
 // member is the state of one Consume stream.
 type member struct {
 	stream     pb.ConsumerService_ConsumeClient
+	sending    sync.Mutex      // gRPC allows one Send at a time
 	partitions map[int64]int32 // by partition session id
 }
 
@@ -59,6 +65,7 @@ func serve(running context.Context, broker *grpc.ClientConn, open *pb.ConsumeOpe
 	m := &member{stream: stream, partitions: map[int64]int32{}}
 	m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Open{Open: open}})
 	m.grant(1 << 20)
+	go m.sendHeartbeats(streaming)
 	for running.Err() == nil {
 		response, err := stream.Recv()
 		if err == io.EOF || response.GetGoingAway() != nil {
@@ -73,6 +80,18 @@ func serve(running context.Context, broker *grpc.ClientConn, open *pb.ConsumeOpe
 	}
 	m.leave()
 	return nil
+}
+
+// sendHeartbeats runs beside process, so that a slow record does not end the stream.
+func (m *member) sendHeartbeats(streaming context.Context) {
+	for {
+		select {
+		case <-time.After(sessionTimeoutMs * time.Millisecond / 4):
+			m.send(&pb.ConsumeRequest{Message: &pb.ConsumeRequest_Heartbeat{Heartbeat: &pb.ConsumeHeartbeat{}}})
+		case <-streaming.Done():
+			return
+		}
+	}
 }
 
 func (m *member) handle(response *pb.ConsumeResponse) error {
@@ -138,5 +157,7 @@ func (m *member) leave() {
 }
 
 func (m *member) send(request *pb.ConsumeRequest) {
+	m.sending.Lock()
+	defer m.sending.Unlock()
 	_ = m.stream.Send(request) // A failed Send has ended the stream, and Recv says why.
 }
