@@ -25,8 +25,10 @@ APT_SOURCE = "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]
 SCENARIOS = {"default": 4, "noautocreate": 0}
 # The tests mostly wait.
 PARALLEL = 10
-# This test bounds latencies to a few milliseconds, so it runs after the others, on warm brokers.
-ALONE = "0055_producer_latency"
+# These run after the others, one at a time, on warm brokers. 0055 bounds latencies to a few milliseconds.
+# 0137 looks for its assignment once a second, and then seeks at once. If its OffsetFetch is still under way, librdkafka refuses the seek,
+# and the test overlooks that. So it fails when a join takes just under a second, with Kafka too.
+ALONE = "0055_producer_latency", "0137_barrier_batch_consume"
 TEST_SECONDS = 900
 # The runner selects by number, which these tests share. Each has one subtest, and that tells them apart.
 ONLY_SUBTEST = {"0045_subscribe_update": "do_test_regex", "0045_resubscribe_with_regex": "do_test_resubscribe_with_regex",
@@ -128,10 +130,10 @@ def run_suite(cluster: KafkaCluster, protocol: str, listing: str) -> str:
         try:
             prepare(brokers, scenario)
             # The later tests take longest, so they start first.
-            runs = {name: pool.submit(run_test, brokers, scenario, name, protocol) for name in sorted(names, reverse=True) if name != ALONE}
+            together = sorted((name for name in names if name not in ALONE), reverse=True)
+            runs = {name: pool.submit(run_test, brokers, scenario, name, protocol) for name in together}
             problems |= {name: run.result() for name, run in runs.items()}
-            if ALONE in names:
-                problems[ALONE] = run_test(brokers, scenario, ALONE, protocol)
+            problems |= {name: run_test(brokers, scenario, name, protocol) for name in ALONE if name in names}
             demand(all(process.poll() is None for process in brokers.processes.values()), "a broker has ended")
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
