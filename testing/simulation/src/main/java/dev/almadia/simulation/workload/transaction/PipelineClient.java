@@ -40,11 +40,15 @@ final class PipelineClient {
   private static final int ZOMBIE_MILLIS = 1_000;
   private static final int COMMITS_IN_FLIGHT_MAX = 3;
 
+  /** A commit takes several steps, and they must fit into a member's life at any rate. */
+  private static final int STEP_MILLIS_MAX = LIFE_MILLIS_MAX / 15;
+
   private record SentCommit(ClientTransaction transaction, Recorder.Begun<Transaction> begun) {}
 
   private final TransactionCaller caller;
   private final SimRandom random;
   private final long pauseMillis;
+  private final long stepMillis;
   private int identities;
 
   /** A member that rejoins with another topic keeps its old partitions until they are revoked. */
@@ -54,6 +58,7 @@ final class PipelineClient {
     this.caller = caller;
     this.random = caller.random();
     this.pauseMillis = pauseMillis;
+    this.stepMillis = Math.min(pauseMillis, STEP_MILLIS_MAX);
   }
 
   /** Joins the group after a pause. */
@@ -119,7 +124,7 @@ final class PipelineClient {
       if (caller.world().isStopping()) {
         call.cancel("the run ends");
       } else if (!isOver) {
-        caller.later(random.chance(0.3) ? 1 : random.between(1, 2 * pauseMillis), this::work);
+        caller.later(random.chance(0.3) ? 1 : random.between(1, 2 * stepMillis), this::work);
       }
     }
 
@@ -204,7 +209,7 @@ final class PipelineClient {
         case COMMITTED -> answered(message.getCommitted(), where);
         case REVOKING ->
             caller.later(
-                random.below(pauseMillis),
+                random.below(stepMillis),
                 () -> letGo(message.getRevoking().getPartitionSessionId()));
         case REVOKED -> unprocessed.remove(message.getRevoked().getPartitionSessionId());
         default -> {}
