@@ -106,7 +106,7 @@ def summary_of(output: pathlib.Path, verdict: Verdict) -> str:
     """The first line that reports a failure, or else the last line that is neither an indented detail nor a chaos run's hint."""
     text = COLOUR.sub("", output.read_text(encoding="utf-8", errors="replace"))
     lines = [line for line in text.splitlines() if line.strip() and not line.startswith(("kept: ", "report: ", "again: "))]
-    failures = [line for line in lines if re.search(r"\bFAILED\b", line) and verdict == Verdict.FAILED]
+    failures = [line for line in lines if re.search(r"\bFAILED\b|^BROKEN: ", line) and verdict == Verdict.FAILED]
     heads = [line for line in lines if not line[0].isspace()]
     return textwrap.shorten("".join(failures[:1] or heads[-1:] or lines[-1:]), SUMMARY_CHARACTERS_MAX)
 

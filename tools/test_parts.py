@@ -38,6 +38,10 @@ class PartsTest(unittest.TestCase):
     def test_a_name_that_ends_in_failed_is_not_the_failure(self) -> None:
         self.assertEqual(self.run_shell("echo RELOAD_FAILED; echo 'alerts: FAILED: why'; echo bye; exit 1").summary, "alerts: FAILED: why")
 
+    def test_a_broken_promise_comes_before_too_little_work(self) -> None:
+        outcome = self.run_shell("echo 'BROKEN: 6 episodes'; echo 'proves too little: episode 6'; exit 10")
+        self.assertEqual(outcome.summary, "BROKEN: 6 episodes")
+
     def test_a_summary_is_no_indented_detail(self) -> None:
         self.assertEqual(self.run_shell("echo 'no violation'; echo '  wrong-clock 5'").summary, "no violation")
 
