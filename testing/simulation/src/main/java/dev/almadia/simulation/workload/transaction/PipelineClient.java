@@ -40,7 +40,7 @@ final class PipelineClient {
   private static final int ZOMBIE_MILLIS = 1_000;
   private static final int COMMITS_IN_FLIGHT_MAX = 3;
 
-  /** A commit takes several steps, and they must fit into a member's life at any rate. */
+  /** A commit takes several steps. They must fit into a member's life, even in a slow workload. */
   private static final int STEP_MILLIS_MAX = LIFE_MILLIS_MAX / 15;
 
   private record SentCommit(ClientTransaction transaction, Recorder.Begun<Transaction> begun) {}
